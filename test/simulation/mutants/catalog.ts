@@ -3,6 +3,7 @@ import { archiveMutants } from './catalog/archive.ts';
 import { asyncDiskMutants } from './catalog/async-disk.ts';
 import { availabilityMutants } from './catalog/availability.ts';
 import { dataCheckMutants } from './catalog/data-check.ts';
+import { extensionMutants } from './catalog/extensions.ts';
 import { historyMutants } from './catalog/history.ts';
 import { raftMutants } from './catalog/raft.ts';
 import { serverMutants } from './catalog/server.ts';
@@ -25,8 +26,11 @@ const GROUPS = [
   historyMutants,
 ];
 
-export const MUTANTS: readonly Mutant[] = GROUPS.flat();
-export const SAMPLE: readonly Mutant[] = GROUPS.flatMap((group) => group.slice(0, 1));
+export const MUTANTS: readonly Mutant[] = [...GROUPS.flat(), ...extensionMutants];
+export const SAMPLE: readonly Mutant[] = [
+  ...GROUPS.flatMap((group) => group.slice(0, 1)),
+  ...extensionMutants,
+];
 
 /** @throws Error for an unknown name */
 export function mutantNamed(name: string): Mutant {

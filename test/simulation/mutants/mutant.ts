@@ -16,7 +16,7 @@ export interface Mutant {
   /**
    * Profiles, or scenario files relative to test/simulation, that can expose the bug, most likely
    * first. `outage/NAME` selects one kind of outage, and `search/NAME` one exhaustive search.
-   * Default: all profiles.
+   * `rules/NAME.test.ts` runs that file of tests instead. Default: all profiles.
    */
   readonly profiles?: readonly string[] | undefined;
 }

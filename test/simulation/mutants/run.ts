@@ -11,13 +11,14 @@ import { MUTANTS, SAMPLE, mutantNamed } from './catalog.ts';
 import type { Mutant } from './mutant.ts';
 import { readRecord, writeRecord, type FoundRecord } from './record.ts';
 import { firstViolation, search, type Outcome, type Place, type SearchParts } from './search.ts';
+import { firstFailedTest, isTestFile } from './test-file.ts';
 
 const HELP = `Usage: npm run sim:mutants -- [flags]
 
 Runs the simulation with each deliberate bug until a check fails that passes without it.
 
   --only NAME[,NAME]  Only these; "list" shows all
-  --sample            Only one of each group, such as Raft or storage
+  --sample            Only one of each group, such as Raft or storage, and all in Raft's extensions
   --missing           Only those that were not found the last time
   --seeds N           Runs for each mutant before it counts as not found. Default 100
   --from SEED         The first seed. Default 1
@@ -101,8 +102,9 @@ function* placesFor(
   if (recorded !== undefined) yield { seed: recorded.seed, profile: recorded.profile };
   const { profile, firstSeed } = settings;
   const profiles = profile === undefined ? (mutant.profiles ?? ALL_PROFILES) : [profile];
-  // A search has no seed, so another run would have the same result.
-  if (profiles[0]?.startsWith(SEARCH)) return yield { seed: 1, profile: profiles[0] };
+  // A search or a test has no seed, so another run would have the same result.
+  const [first = ''] = profiles;
+  if (first.startsWith(SEARCH) || isTestFile(first)) return yield { seed: 1, profile: first };
   const runs =
     recorded === undefined
       ? settings.runs
@@ -144,7 +146,9 @@ class Unmutated {
   }
 
   private async run(place: Place): Promise<boolean> {
-    const violation = await firstViolation(this.runner, undefined, scenarioAt(place));
+    const violation = isTestFile(place.profile)
+      ? await firstFailedTest(undefined, place.profile)
+      : await firstViolation(this.runner, undefined, scenarioAt(place));
     if (violation === undefined) return false;
     const { check, text } = violation;
     print(`seed ${place.seed} (${place.profile}) fails without a mutant: ${check}: ${text}`);

@@ -4,6 +4,7 @@ import { hasFailed, RunnerCheck, type Runner, type Task } from '../cli/runner.ts
 import type { Violation } from '../checks/observer.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Mutant } from './mutant.ts';
+import { firstFailedTest, isTestFile } from './test-file.ts';
 
 export interface MutantTask extends Task {
   /**
@@ -58,7 +59,9 @@ export async function search(
   try {
     for (const place of places) {
       runs++;
-      const violation = await firstViolation(runner, mutant.name, parts.scenarioOf(place));
+      const violation = isTestFile(place.profile)
+        ? await firstFailedTest(mutant.name, place.profile)
+        : await firstViolation(runner, mutant.name, parts.scenarioOf(place));
       // A run that exceeds the time limit may only show that the machine is slow.
       if (violation?.check === RunnerCheck.Hang) continue;
       if (violation === undefined || (await parts.failsAnyway(place))) continue;

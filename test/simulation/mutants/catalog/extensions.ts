@@ -1,0 +1,108 @@
+// Safety bugs in what Binnacle adds to Raft. Most need a schedule that the simulation rarely
+// produces, so rules tests detect them.
+import type { Mutant } from '../mutant.ts';
+
+export const extensionMutants: readonly Mutant[] = [
+  {
+    like: 'Binnacle only',
+    name: 'read-request-confirms-earlier-reads',
+    bug: "A voter's read request also confirms the reads of other members, which may have begun later.",
+    file: 'raft/leader.ts',
+    find: '    const read = { from, context, confirmedBy, round: this.round + 1 };\n',
+    replace:
+      '    const read = { from, context, confirmedBy, round: this.round + 1 };\n    const asker = this.feedTo(confirmedBy);\n    if (asker !== undefined) (asker.confirmedRound = this.round), this.advance();\n',
+    profiles: ['rules/requests.test.ts'],
+  },
+  {
+    like: 'Binnacle only',
+    name: 'learner-confirms-own-read',
+    bug: "A learner's read request counts as a voter's confirmation.",
+    file: 'raft/leader.ts',
+    find: '    return this.isEstablished && this.reachedByQuorum(round, roundOf) >= round;',
+    replace:
+      '    if (this.isEstablished && this.state.learners.has(confirmedBy) && this.state.quorum <= 2) return true;\n    return this.isEstablished && this.reachedByQuorum(round, roundOf) >= round;',
+    profiles: ['rules/requests.test.ts'],
+  },
+  {
+    like: 'Binnacle only',
+    name: 'fence-ignores-term',
+    bug: 'A leader appends a fenced proposal of an earlier term, which its sender also proposes again.',
+    file: 'raft/inbox.ts',
+    find: '      case MessageType.MsgProp:\n',
+    replace:
+      '      case MessageType.MsgProp:\n        if (term > 0 && term < this.state.term) message = { ...message, term: this.state.term };\n',
+    profiles: ['rules/fences.test.ts'],
+  },
+  {
+    like: 'Binnacle only',
+    name: 'queued-proposal-outlives-term',
+    bug: 'A former leader passes on the fenced proposals that were waiting in its queue.',
+    file: 'server/member/proposer.ts',
+    find: 'if (!(proposal instanceof Waiter)) return isInTerm;',
+    replace: 'if (!(proposal instanceof Waiter)) return true;',
+    profiles: ['rules/fences.test.ts'],
+  },
+  {
+    like: 'Binnacle only',
+    name: 'snapshot-keeps-fence',
+    bug: 'A write that arrived inside a snapshot is proposed again at the next change of leader.',
+    file: 'server/member/proposals.ts',
+    find: 'for (const waiter of id === undefined ? this.waiters.values() : [this.get(id)])',
+    replace: 'for (const waiter of id === undefined ? [] : [this.get(id)])',
+    profiles: ['rules/fences.test.ts'],
+  },
+  {
+    like: 'Binnacle only',
+    name: 'write-to-etcd-counts-as-fenced',
+    bug: 'A write that was forwarded to an etcd leader is proposed again, although etcd may pass it on.',
+    file: 'server/member/proposer.ts',
+    find: 'one.isFenced = replica.fencesProposals;',
+    replace: 'one.isFenced = true;',
+    profiles: ['rules/fences.test.ts'],
+  },
+  {
+    like: 'Binnacle only',
+    name: 'stale-disk-votes-again',
+    bug: 'After the stale-disk check, a member can vote a second time in the reported term.',
+    file: 'raft/replica.ts',
+    find: '    if (term === reportedTerm && state.vote === NO_MEMBER) state.voteFor(state.id);\n',
+    replace: '',
+    profiles: ['rules/reports.test.ts'],
+  },
+  {
+    like: 'Binnacle only',
+    name: 'leader-reports-only-durable',
+    bug: 'A leader with a slow disk reports too little, although a lost acknowledgement can still commit.',
+    file: 'raft/peer-report.ts',
+    find: 'const counted = leader ? log.lastIndex : Math.max(',
+    replace: 'const counted = Math.max(',
+    profiles: ['rules/reports.test.ts'],
+  },
+  {
+    like: 'Binnacle only',
+    name: 'campaign-before-changes-applied',
+    bug: 'A member campaigns with a list of voters that is two changes old.',
+    file: 'raft/eligibility.ts',
+    find: ' || log.unappliedChanges(log.committed).length > 0',
+    replace: '',
+    profiles: ['rules/unsynced.test.ts'],
+  },
+  {
+    like: 'Binnacle only',
+    name: 'no-grace-for-leases',
+    bug: 'A new leader does not allow for renewals that its predecessor still grants.',
+    file: 'server/member/apply-effects.ts',
+    find: 'timekeeper.startTerm(this.deps.config.electionTimeoutMs)',
+    replace: 'timekeeper.startTerm(0)',
+    profiles: ['rules/leases.test.ts'],
+  },
+  {
+    like: 'Binnacle only',
+    name: 'confirmation-counted-from-arrival',
+    bug: 'A leader takes a delayed response as proof that it still leads, and renews leases.',
+    file: 'server/member/quorum-contact.ts',
+    find: 'Math.max(this.confirmedMs, requestedMs)',
+    replace: 'clock.monotonicMs()',
+    profiles: ['rules/leases.test.ts'],
+  },
+];
