@@ -15,6 +15,7 @@ export * from './ids.ts';
 export * from './key-set.ts';
 export * from './large-collections.ts';
 export * from './listeners.ts';
+export * from './keep-data.ts';
 export * from './lists.ts';
 export * from './logger.ts';
 export * from './memory-pool.ts';

@@ -194,6 +194,7 @@ function nextText({ survivor }: RecoveryPlan): string {
     '',
     `Done. Start ${titleOf(survivor)} with its usual flags. Then, for each of the other members:`,
     '  binnacle ctl member add NAME --learner --peer-urls URL',
+    '  rename its old data directory, which may hold writes that the survivor lacks',
     '  start it with an empty data directory and --initial-cluster-state existing',
     '  binnacle ctl member promote ID',
     'Take a backup as soon as the cluster is serving.',

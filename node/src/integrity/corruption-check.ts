@@ -29,7 +29,7 @@ export class CorruptionCheck {
     // etcd's tests and users' alerts match the start of the error.
     if (poll.dissenters().length > 0)
       throw new Error(
-        `${formatId(member.localId)} found data inconsistency with peers (hashes: ${poll}). Replace the member that is in the minority`,
+        `${formatId(member.localId)} found data inconsistency with peers (hashes: ${poll}). Copy the data directory of the member that is in the minority, and then replace that member`,
       );
     member.logger.info('no peer contradicts the hash of the keys', { hashes: String(poll) });
   }

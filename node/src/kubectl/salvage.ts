@@ -57,7 +57,9 @@ async function salvage(target: Target, pods: readonly string[], flags: Flags, sc
       `${messageOf(error)}\nThe volumes are unchanged. Retry with an empty --directory, and name the other pods to leave out an unavailable volume. To start the members again: ${start}`,
     );
   }
-  screen.line(`\nNext, delete the members' claims, and run:\n  ${start}`);
+  screen.line(
+    `\nNext, read the losses above, and keep the local directory, which has the only other copy of the volumes. Then delete the members' claims, and run:\n  ${start}`,
+  );
   screen.line(`  ${target.commandLine('restore NAME')}`);
   return 0;
 }

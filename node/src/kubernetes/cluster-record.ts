@@ -224,7 +224,7 @@ export function recordData(record: ClusterRecord): Record<string, string> {
 export function parseRecord(object: ConfigMap, title: string): ClusterRecord {
   const wrong = (problem: string): Error =>
     new Error(
-      `${title}: ${problem}. This ConfigMap identifies the cluster that the volumes belong to. Restore its contents, or delete it to abandon the data`,
+      `${title}: ${problem}. This ConfigMap identifies the cluster that the volumes belong to. Restore its contents. To abandon the data instead, take a snapshot of each volume, and then delete the ConfigMap`,
     );
   let value: unknown;
   try {

@@ -30,11 +30,11 @@ export const MEMBERSHIP_EVENTS = {
   ),
   CopiedData: warning(
     'The volume was copied from a cluster with another name or namespace. The member does not start or contact any peer.',
-    '[Adopt the copy](../tasks/disaster-recovery.md#adopt-copied-volumes). If only this volume is wrong, delete its PersistentVolumeClaim and the pod.',
+    '[Adopt the copy](../tasks/disaster-recovery.md#adopt-copied-volumes). If only this volume is wrong, take a snapshot of it, and then delete its PersistentVolumeClaim and the pod.',
   ),
   ForeignData: warning(
     'The cluster ID on the volume differs from the one in the cluster state ConfigMap. The member does not start.',
-    'Attach the correct volume. If the data is not needed, delete the PersistentVolumeClaim and the pod.',
+    'Attach the correct volume. If this one is not needed here, take a snapshot of it, and then delete the PersistentVolumeClaim and the pod.',
   ),
   ForeignRecord: warning(
     'The cluster state ConfigMap names a different cluster than the one that is running. Members with empty volumes cannot join.',
@@ -46,7 +46,7 @@ export const MEMBERSHIP_EVENTS = {
   ),
   ForeignVolume: warning(
     "The volume holds another pod's data. The member does not start.",
-    'If volumes were swapped, attach each to its own pod. If this one is a copy, delete its PersistentVolumeClaim and the pod.',
+    'If volumes were swapped, attach each to its own pod. If this one is a copy, take a snapshot of it, and then delete its PersistentVolumeClaim and the pod.',
   ),
   InvalidCertificate: warning(
     'A joining pod found that its certificates lack its name, or that members would reject them. It waits, except that a replaced or temporary member joins without its name in the server certificate.',

@@ -1,6 +1,7 @@
 // Detects data that was copied from a cluster with a different namespace or name. It holds the
 // original's peer URLs and one of its member IDs, so a member that started on it would join the
 // original cluster and redirect that member's peer URL to itself.
+import { KEEP_VOLUME } from '../base/index.ts';
 import type { MemberId } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import type { Pods } from './pods.ts';
@@ -51,6 +52,6 @@ export function copiedData(pods: Pods, origin: string): BlockReason {
   const name = pods.nameOf(pods.ordinal);
   return {
     code: 'CopiedData',
-    reason: `the data of ${name} belongs to ${origin}, not to ${ownerOf(pods)}. The member will not start or contact any peer, because it would displace a member of that cluster. To run the copy as an independent cluster: kubectl -n ${pods.namespace} exec -it ${name} -- binnacle recover --adopt. If only this volume is wrong, delete its PersistentVolumeClaim and the pod`,
+    reason: `the data of ${name} belongs to ${origin}, not to ${ownerOf(pods)}. The member will not start or contact any peer, because it would displace a member of that cluster. To run the copy as an independent cluster: kubectl -n ${pods.namespace} exec -it ${name} -- binnacle recover --adopt. If only this volume is wrong, ${KEEP_VOLUME}. Then delete its PersistentVolumeClaim and the pod`,
   };
 }

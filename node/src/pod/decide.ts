@@ -1,7 +1,7 @@
 // Decides how a pod starts, as a pure function of what it has observed. Two invariants take
 // priority: an empty disk never bootstraps a cluster where one existed, and data that may be the
 // last copy is never discarded on a guess.
-import { formatId } from '../base/index.ts';
+import { KEEP_VOLUME, formatId } from '../base/index.ts';
 import { mustKeep, overlookedData } from './overlooked-data.ts';
 import { decideBootstrap, waitingForBootstrap } from './request-bootstrap.ts';
 import type { Data } from './disk.ts';
@@ -107,7 +107,7 @@ function withDataAndRecord(situation: Situation, disk: Data, record: ClusterReco
   if (disk.clusterId !== record.clusterId) {
     return refuse(
       'ForeignData',
-      `the volume holds data from cluster ${formatId(disk.clusterId)}, but the cluster state ConfigMap names cluster ${formatId(record.clusterId)}. If the wrong volume was attached, attach the right one. If the data is not needed, delete the PersistentVolumeClaim and the pod; the member then rejoins with an empty volume`,
+      `the volume holds data from cluster ${formatId(disk.clusterId)}, but the cluster state ConfigMap names cluster ${formatId(record.clusterId)}. If the wrong volume was attached, attach the right one. Otherwise, ${KEEP_VOLUME}. Then delete the PersistentVolumeClaim and the pod; the member then rejoins with an empty volume`,
     );
   }
   return noLongerMember(situation, disk) ?? { kind: 'resume' };
@@ -277,7 +277,7 @@ function deadEnd(
   if (hasLeft && areEmpty) {
     return refuse(
       'NobodyToJoin',
-      `${name} must join the cluster because ${why}, but no other member has data. Its own data, which ends when it left, is untouched. To restore a backup instead, delete the PersistentVolumeClaim and pod of ${name}, and run \`kubectl binnacle restore\``,
+      `${name} must join the cluster because ${why}, but no other member has data. Its own data, which ends when it left, is untouched. To restore a backup instead, ${KEEP_VOLUME}. Then delete the PersistentVolumeClaim and pod of ${name}, and run \`kubectl binnacle restore\``,
     );
   }
   if (setAside && !hasLeft && (areEmpty || (areWaiting && waitedMs >= STARTING_MS))) {

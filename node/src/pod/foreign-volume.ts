@@ -1,6 +1,7 @@
 // Detects a volume that belongs to another pod. With swapped volumes, two members would listen at
 // each other's address and every stream would be rejected. With a copied volume, two processes
 // would vote under one ID.
+import { KEEP_VOLUME } from '../base/index.ts';
 import type { MemberId } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import type { Pods } from './pods.ts';
@@ -22,6 +23,6 @@ export function foreignVolume(
   const other = pods.nameOf(owner);
   return {
     code: 'ForeignVolume',
-    reason: `the volume of ${name} holds the data of ${other}. If the volumes were swapped, attach each to its own pod. If this one is a copy, delete the PersistentVolumeClaim and pod of ${name}; the member then rejoins with an empty volume`,
+    reason: `the volume of ${name} holds the data of ${other}. If the volumes were swapped, attach each to its own pod. If this one is a copy, ${KEEP_VOLUME}. Then delete the PersistentVolumeClaim and pod of ${name}; the member then rejoins with an empty volume`,
   };
 }

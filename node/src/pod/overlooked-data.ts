@@ -1,5 +1,6 @@
 // Data gives way only to a restore that a person asked for. bootstrap.from assumes that no volume
 // has data, and a member of an older release does not know about the temporary member's.
+import { KEEP_VOLUME } from '../base/index.ts';
 import {
   awaitsRestore,
   isAbandoned,
@@ -24,7 +25,7 @@ export const mustKeep = (name: string, disk: Data, record: ClusterRecord): boole
 export const overlookedData = (name: string, { generation }: Data): Decision => ({
   kind: 'refuse',
   code: 'OverlookedData',
-  reason: `${name} has data (generation ${generation}) from before an automatic restore, and may hold writes that the backup lacks. To discard it, delete its PersistentVolumeClaim and pod. To continue from it, see "Data that a restore overlooked" in docs/tasks/upgrade.md`,
+  reason: `${name} has data (generation ${generation}) from before an automatic restore, and may hold writes that the backup lacks. To continue from it, see "Data that a restore overlooked" in docs/tasks/upgrade.md. To discard it, ${KEEP_VOLUME}. Then delete its PersistentVolumeClaim and pod`,
 });
 
 /**

@@ -43,7 +43,7 @@ const REPORTED: Readonly<Record<ReportedCode, State>> = {
   ),
   'stale-disk': critical(
     'is not serving: its disk lacks entries that it acknowledged, so it needs a response from every peer',
-    'start those members, or remove them if they are permanently lost; or replace this member',
+    'start those members, or remove them if they are permanently lost. If the others have a quorum, you can instead copy its data directory and replace this member',
   ),
   'missing-entries': critical(
     'does not campaign or vote for shorter logs, because its log lacks entries that may be committed',
@@ -116,15 +116,15 @@ export const STATES = {
   ),
   corrupt: critical(
     'has raised CORRUPT: its data differs from that of the other members',
-    'find the member that disagrees with the majority (`binnacle ctl endpoint hashkv --cluster`), remove it, and add it again with an empty disk. Then run `binnacle ctl alarm disarm`',
+    'find the member that disagrees with the majority (`binnacle ctl endpoint hashkv --cluster`), copy its data directory, remove it, and add it again with an empty disk. Then run `binnacle ctl alarm disarm`',
   ),
   damaged: critical(
     'has a damaged database, so it rejects reads of the damaged pages and provides no snapshot or backup',
-    'with --data-check it is rebuilt as soon as an intact member is reachable, so start any member that is down. If the others run etcd, replace it; see docs/tasks/data-corruption.md',
+    'with --data-check it is rebuilt as soon as an intact member is reachable, so start any member that is down. If the others run etcd and have a quorum, copy its data directory and replace it; see docs/tasks/data-corruption.md',
   ),
   'damaged-alone': critical(
     'has a damaged database, so it rejects reads of the damaged pages, and no other member can rebuild it',
-    'restore the newest backup or archive point with `binnacle restore --in-place --no-safety-backup`, or save the readable keys with `binnacle util salvage`; see docs/tasks/data-corruption.md',
+    'save the readable keys with `binnacle util salvage`. Then restore them, or the newest backup or archive point with `binnacle restore --in-place --no-safety-backup`; see docs/tasks/data-corruption.md',
   ),
   'no-majority': critical(
     'has data that no majority confirms, so it provides no snapshot or backup',
@@ -136,7 +136,7 @@ export const STATES = {
   ),
   'disk-stalled': warning(
     'has a stalled disk: a sync has not finished, so it is not ready and does not count toward the quorum',
-    'check the disk and what else writes to it, or replace the member; see docs/tasks/member-failures.md',
+    'check the disk and what else writes to it. If the others have a quorum, keep the disk and replace the member; see docs/tasks/member-failures.md',
   ),
   'audit-blocking': critical(
     'rejects audited requests in blocking mode',

@@ -21,9 +21,9 @@ export const isDamage = (error: unknown): boolean =>
 export function remedy({ dataCheck, dataDir }: ServerConfig, hasPeers: boolean): string {
   const salvage = `\`binnacle util salvage ${shellWord(dataDir)} --output salvaged.db\``;
   if (!hasPeers)
-    return `No other member has a copy. Restore the newest backup or archive point (\`binnacle backup list\` shows them), or stop the member and run ${salvage}, which saves the readable keys and lists the lost ones`;
+    return `No other member has a copy. Stop the member and run ${salvage}, which saves the readable keys and lists the lost ones. Then restore that file, or the newest backup or archive point (\`binnacle backup list\` shows them)`;
   const rebuild = dataCheck
     ? 'It is rebuilt as soon as another member provides an intact copy, so start any member that is down'
     : 'Start all members with --data-check to rebuild it automatically';
-  return `${rebuild}. If the others run etcd, remove this member and add it again with an empty data directory. If all members are damaged, stop them and pass all their data directories to ${salvage}`;
+  return `${rebuild}. If all members are damaged, stop them and pass all their data directories to ${salvage}. If the others run etcd and have a quorum, keep a copy of the data directory, remove this member, and add it again with an empty data directory`;
 }

@@ -6,7 +6,7 @@ import { PeerPort } from '../peer-port.ts';
 import { isOwnedBy, type Manifest } from '../../backup/index.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
 import type { RestorePlan } from './plan.ts';
-import { messageOf } from '../../base/index.ts';
+import { KEEP_VOLUME, messageOf } from '../../base/index.ts';
 import {
   PEER_PORT,
   RecordStore,
@@ -66,7 +66,7 @@ export function lostClusterOf(
   const holding = named('holding').join(', ');
   if (holding !== '')
     throw new Error(
-      `nothing was restored: no member serves, but there is still data on ${holding}, which may be newer than the backup. Continue from it with \`kubectl binnacle recover\`, or delete the PersistentVolumeClaim and the pod and restore again`,
+      `nothing was restored: no member serves, but there is still data on ${holding}, which may be newer than the backup. Continue from it with \`kubectl binnacle recover\`. To discard it, ${KEEP_VOLUME}. Then delete the PersistentVolumeClaim and the pod, and restore again`,
     );
   return { record, firstPod, needsBootstrap: !hasPlaceholder, unreachable: named('unreachable') };
 }

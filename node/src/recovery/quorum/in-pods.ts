@@ -3,7 +3,7 @@
 // single-member cluster, and the others join it.
 import { isIPv6 } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
-import { parseId, present } from '../../base/index.ts';
+import { KEEP_VOLUME, parseId, present } from '../../base/index.ts';
 import { PeerPort, type Survey } from '../peer-port.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
 import {
@@ -190,7 +190,7 @@ export function planAdoption(survey: PodSurvey): PodPlan {
   const own = survey.disks.filter(({ copiedFrom }) => copiedFrom === undefined);
   if (own.length > 0) {
     throw new Error(
-      `cannot adopt: the data of ${own.map(({ dataDir }) => dataDir).join(', ')} already belongs to this cluster, and nothing was changed. If another pod has a copied volume, delete its PersistentVolumeClaim and the pod`,
+      `cannot adopt: the data of ${own.map(({ dataDir }) => dataDir).join(', ')} already belongs to this cluster, and nothing was changed. If another pod has a copied volume, ${KEEP_VOLUME}. Then delete its PersistentVolumeClaim and the pod`,
     );
   }
   return planForPods(survey, true);

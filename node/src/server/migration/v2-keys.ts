@@ -25,6 +25,6 @@ export function assertNoV2Keys(
   const shown = [...keys].slice(0, KEYS_SHOWN).map((key) => printable(v2KeyName(key)));
   const more = keys.size > KEYS_SHOWN ? ` and ${keys.size - KEYS_SHOWN} more` : '';
   throw new ConfigError(
-    `the cluster has keys in etcd's v2 store (${shown.join(', ')}${more}), which would be lost because Binnacle has no v2 API. Start etcd again, move them to the v3 API, and delete them (ETCDCTL_API=2 etcdctl rm --recursive KEY). To discard them instead, set --v2-deprecation=write-only-drop-data`,
+    `the cluster has keys in etcd's v2 store (${shown.join(', ')}${more}), which would be lost because Binnacle has no v2 API. Start etcd again, move them to the v3 API, and delete them (ETCDCTL_API=2 etcdctl rm --recursive KEY). To discard them instead, copy the data directory, and then set --v2-deprecation=write-only-drop-data`,
   );
 }

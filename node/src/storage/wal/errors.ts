@@ -1,4 +1,5 @@
 // Errors for a WAL that cannot be opened.
+import { salvageOrReplace } from '../../base/index.ts';
 
 /**
  * The WAL has damage that a torn write cannot explain. Acknowledged entries may be lost, so the
@@ -13,8 +14,7 @@ export class WalCorruptError extends Error {
   constructor(path: string, offset: number, reason: string) {
     super(
       `write-ahead log is corrupt: ${path} at byte ${offset}: ${reason}. ` +
-        'Do not start this member. Check the disk, then either remove the member from the cluster, empty its data ' +
-        'directory and add it again, or restore the directory from a backup.',
+        `Do not start this member, and check its disk. ${salvageOrReplace()}`,
     );
     this.name = 'WalCorruptError';
     this.path = path;
@@ -28,8 +28,7 @@ export class WalMismatchError extends Error {
   constructor(directory: string, reason: string) {
     super(
       `write-ahead log in ${directory} is incomplete or mismatched: ${reason}. ` +
-        'Restore the missing files, or remove this member from the cluster and add it again with an empty ' +
-        'data directory',
+        `Restore the missing files if you can. ${salvageOrReplace()}`,
     );
     this.name = 'WalMismatchError';
   }
