@@ -1,6 +1,12 @@
 // Checks that a member's log and database belong together, that neither is truncated, and that this
 // version can read them.
-import { formatId, type Logger, type MemberId, type World } from '../../base/index.ts';
+import {
+  salvageOrReplace,
+  formatId,
+  type Logger,
+  type MemberId,
+  type World,
+} from '../../base/index.ts';
 import {
   type Membership,
   positionIn,
@@ -99,7 +105,7 @@ async function assertLogCoversDatabase(stored: StoredFiles): Promise<void> {
   const position = withTerm(log, stored.consistentIndex, membership);
   const isSoleVoter = membership.voters().every((member) => member.id === localId);
   const fix = isSoleVoter
-    ? 'To continue with the data in the database, start the member once with --force-new-cluster; or restore a backup'
+    ? 'Copy the data directory first. To continue with the data in the database, start the member once with --force-new-cluster; or restore a backup'
     : undefined;
   const lastIndex = entryUpTo(log, position.index).index;
   if (position.index > lastIndex && (isSoleVoter || (await hasSnapshotAfter(stored, lastIndex)))) {
@@ -158,9 +164,6 @@ async function hasSnapshotAfter(stored: StoredFiles, lastIndex: number): Promise
   return snapshots.some((at) => at > lastIndex && at <= stored.consistentIndex.index);
 }
 
-function inconsistencyError(
-  reason: string,
-  fix = 'To replace this member, remove it from the cluster and add it again with an empty data directory',
-): ConfigError {
+function inconsistencyError(reason: string, fix = salvageOrReplace()): ConfigError {
   return new ConfigError(`${reason}. ${fix}`);
 }

@@ -138,7 +138,7 @@ export class StaleDiskCheck {
     this.warnedMs = nowMs;
     logger.warn(
       provesLostEntries
-        ? 'stale disk detected: it is missing data that this member acknowledged. The member rejoins once all peers respond. If a peer is permanently lost, remove it from the cluster. Alternatively, remove this member, empty its data directory, and add it again'
+        ? 'stale disk detected: it is missing data that this member acknowledged. The member rejoins once all peers respond. If a peer is permanently lost, remove it from the cluster. If the others have a quorum, you can instead remove this member, rename its data directory, and add it again'
         : 'stale-disk check is waiting for all peers to respond (--vouch-timeout=0)',
       {
         'local-member-id': formatId(replica.status.id),

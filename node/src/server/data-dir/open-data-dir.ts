@@ -1,6 +1,6 @@
 // Opens or creates a member's WAL, backend, membership and raft state.
 import { resolve } from 'node:path';
-import { formatId, type Logger, type World } from '../../base/index.ts';
+import { salvageOrReplace, formatId, type Logger, type World } from '../../base/index.ts';
 import { Membership, type ClusterMember, ConsistentIndex, confStateOf } from '../../apply/index.ts';
 import {
   Backend,
@@ -79,7 +79,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<Bootstrapped
   if (found === 'data') return restart(options, paths);
   if (found === 'database') {
     throw new ConfigError(
-      `the data directory is incomplete: ${paths.database} exists, but there is no write-ahead log in ${paths.walDir}. Restore the log, or start with an empty data directory`,
+      `the data directory is incomplete: ${paths.database} exists, but there is no write-ahead log in ${paths.walDir}. Restore the log if you can. ${salvageOrReplace(paths.dataDir)}`,
     );
   }
   if (found === 'unbegun') {
