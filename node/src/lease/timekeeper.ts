@@ -223,8 +223,8 @@ export class Timekeeper implements LeaseObserver {
   /** Confirms leadership. However late the responses are, the leases do not expire meanwhile. */
   private async confirmFor(ids: readonly LeaseId[]): Promise<boolean> {
     const { table, member } = this.deps;
-    if (member.isConfirmedLeader) return true;
-    const leases = ids
+    const waiting = member.isConfirmedLeader ? [] : ids;
+    const leases = waiting
       .flatMap((id) => table.lookup(id) ?? [])
       .filter((one) => !this.hasExpired(one));
     this.unconfirmed.add(leases);
