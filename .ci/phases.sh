@@ -197,6 +197,7 @@ phase_simulation() {
   local times=1 profile mutants=(--sample)
   ! repeats || times=25 mutants=()
   step npx vitest run --project slow
+  ! repeats || step npm run --silent sim:search
   step npm run --silent sim -- --seed 1 --seeds $((8 * times)) --quiet
   for profile in archive rot history; do
     step npm run --silent sim -- --profile "$profile" --seed 1 --seeds $((2 * times)) --quiet

@@ -5,6 +5,7 @@ import { availabilityMutants } from './catalog/availability.ts';
 import { dataCheckMutants } from './catalog/data-check.ts';
 import { extensionMutants } from './catalog/extensions.ts';
 import { historyMutants } from './catalog/history.ts';
+import { memberListMutants } from './catalog/member-lists.ts';
 import { raftMutants } from './catalog/raft.ts';
 import { serverMutants } from './catalog/server.ts';
 import { slowDiskMutants } from './catalog/slow-disk.ts';
@@ -24,6 +25,7 @@ const GROUPS = [
   dataCheckMutants,
   slowDiskMutants,
   historyMutants,
+  memberListMutants,
 ];
 
 export const MUTANTS: readonly Mutant[] = [...GROUPS.flat(), ...extensionMutants];

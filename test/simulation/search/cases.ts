@@ -1,65 +1,265 @@
-// Where the searches start, and their bounds.
-import { MessageType } from '../../../node/src/wire/gen/raft.ts';
-import type { Step } from './graph.ts';
-import type { Bounds, Opening } from './search.ts';
+// The searches, and their bounds.
+import type { Case } from './case.ts';
+import {
+  BACKED_UP,
+  BACKLOG,
+  COMPACTED,
+  DEPOSED,
+  FORKED,
+  FORWARDED,
+  HUNG,
+  LED,
+  OVERTAKEN,
+  PROMOTED,
+  WITH_LEARNER,
+  changing,
+} from './openings.ts';
 
-const messages = ({ event }: Step): boolean => event.kind === 'receive';
-const appends = ({ event }: Step): boolean =>
-  event.kind === 'receive' && event.message.type === MessageType.MsgApp;
-const secondDisk = ({ at, event }: Step): boolean => at === 1 && event.kind === 'sync';
+const THREE = { size: 3, initialSize: 3, opening: LED };
+const DEFERRING = { ...THREE, defers: true };
+const STRICT = { ...DEFERRING, isStrict: true, opening: BACKED_UP };
+/** Member 4 replaces member 3. */
+const REPLACING = {
+  ...DEFERRING,
+  size: 4,
+  opening: WITH_LEARNER,
+  changes: [
+    ['voter', 4],
+    ['remove', 3],
+  ],
+} as const;
+const REMOVALS = [1, 2, 3].map((id) => ['remove', id] as const);
 
-/** Member 1 leads term 2. */
-const LED: Opening = [[0, { kind: 'campaign' }]];
-/** Members 1 and 3 have different entries at index 3, as in figure 8 of the Raft paper. */
-const FORKED: Opening = [
-  ...LED,
-  [0, { kind: 'proposeLarge', value: 9 }, messages],
-  [2, { kind: 'campaign' }, appends],
-];
-/** Member 3 lacks an entry that has left the leader's memory. */
-const COMPACTED: Opening = [
-  ...LED,
-  [0, { kind: 'propose', value: 9 }, ({ at }) => at === 2],
-  [0, { kind: 'compact' }],
-];
-/** Member 3 leads term 3, and member 1 has not noticed. */
-const DEPOSED: Opening = [...LED, [2, { kind: 'campaign' }, ({ at }) => at === 0]];
-/** Member 2 is about to repeat a proposal that the leader has not confirmed. */
-const FORWARDED: Opening = [
-  ...LED,
-  [1, { kind: 'propose', value: 9 }, messages],
-  [1, { kind: 'tick' }],
-  [1, { kind: 'tick' }],
-];
+const REPLICATION: Record<string, Case> = {
+  votes: { ...THREE, opening: [], anywhere: { campaign: 2, crash: 1 } },
+  rivals: { ...THREE, opening: [], anywhere: { campaign: 2, repeat: 1 } },
+  elections: {
+    ...DEFERRING,
+    isLong: true,
+    opening: [],
+    anywhere: { campaign: 2, crash: 1, delay: 1 },
+  },
+  'pre-votes': { ...THREE, anywhere: { suspect: 2, tick: 1, delay: 1 } },
+  'cut-pre-votes': {
+    ...DEFERRING,
+    anywhere: { suspect: 2, delay: 1 },
+    atRest: { write: 1, cut: 1 },
+    on: { write: [1] },
+  },
+  two: {
+    ...DEFERRING,
+    size: 2,
+    initialSize: 2,
+    anywhere: { write: 1, campaign: 1, crash: 1, delay: 1 },
+    atRest: { read: 1 },
+  },
+  writes: { ...THREE, anywhere: { write: 1, crash: 1, delay: 1, repeat: 1 } },
+  overwrites: { ...THREE, anywhere: { write: 1, campaign: 1, delay: 1 } },
+  crashes: { ...THREE, anywhere: { write: 1, campaign: 1, crash: 1 } },
+  forks: { ...THREE, opening: FORKED, anywhere: { campaign: 2, delay: 1 } },
+  snapshots: { ...THREE, opening: COMPACTED, anywhere: { write: 1, crash: 1, delay: 1 } },
+  'late-snapshots': {
+    ...THREE,
+    opening: COMPACTED,
+    anywhere: { write: 1, campaign: 1, repeat: 1 },
+  },
+};
 
-/** The disk of member 2 hangs in the sync of an entry that member 3 has not received. */
-const HUNG: Opening = [
-  ...LED,
-  [0, { kind: 'propose', value: 9 }, (step) => step.at === 2 || secondDisk(step)],
-  [1, { kind: 'tick' }],
-  [1, { kind: 'tick' }],
-];
-/** Member 2 has applied more than fits in its next write. */
-const BACKLOG: Opening = [
-  ...LED,
-  ...[5, 6, 7, 8, 9].map((value) => [0, { kind: 'proposeLarge', value }, secondDisk] as const),
-];
+const DISKS: Record<string, Case> = {
+  backlog: { ...THREE, opening: BACKLOG, anywhere: { write: 1, crash: 1, delay: 1 } },
+  compaction: { ...THREE, opening: HUNG, anywhere: { write: 1, compact: 1, delay: 1 } },
+  receipts: { ...THREE, opening: HUNG, anywhere: { write: 1, tick: 1, crash: 1 } },
+  'database-ahead': {
+    ...DEFERRING,
+    anywhere: { delay: 1, crash: 1 },
+    atRest: { write: 1, campaign: 1, cut: 2 },
+    on: { write: [1], campaign: [3] },
+  },
+  'database-forked': {
+    ...DEFERRING,
+    isLong: true,
+    opening: OVERTAKEN,
+    cutOff: 1,
+    anywhere: { delay: 1, crash: 1 },
+    atRest: { cut: 1, tick: 1, write: 1, campaign: 1 },
+    on: { write: [3], tick: [3] },
+  },
+  torn: {
+    ...DEFERRING,
+    anywhere: { crash: 1, cut: 1 },
+    atRest: { write: 1, campaign: 2 },
+    on: { write: [1] },
+  },
+};
 
-export const CASES: Readonly<Record<string, readonly [Opening, Bounds]>> = {
-  votes: [[], { campaign: 2, crash: 1 }],
-  rivals: [[], { campaign: 2, repeat: 1 }],
-  'pre-votes': [LED, { suspect: 2, tick: 1, delay: 1 }],
-  writes: [LED, { propose: 1, crash: 1, delay: 1, repeat: 1 }],
-  overwrites: [LED, { propose: 1, campaign: 1, delay: 1 }],
-  crashes: [LED, { propose: 1, campaign: 1, crash: 1 }],
-  forks: [FORKED, { campaign: 2, delay: 1 }],
-  snapshots: [COMPACTED, { propose: 1, crash: 1, delay: 1 }],
-  'late-snapshots': [COMPACTED, { propose: 1, campaign: 1, repeat: 1 }],
-  backlog: [BACKLOG, { propose: 1, crash: 1, delay: 1 }],
-  compaction: [HUNG, { propose: 1, compact: 1, delay: 1 }],
-  receipts: [HUNG, { propose: 1, tick: 1, crash: 1 }],
-  reads: [LED, { read: 1, propose: 1, campaign: 1 }],
-  'stale-reads': [DEPOSED, { read: 2, delay: 1, repeat: 1 }],
-  forwarding: [FORWARDED, { propose: 1, tick: 1, repeat: 1 }],
-  removals: [LED, { remove: 2, campaign: 1 }],
+const REQUESTS: Record<string, Case> = {
+  reads: { ...THREE, anywhere: { read: 1, write: 1, campaign: 1 } },
+  'cut-reads': {
+    ...DEFERRING,
+    anywhere: { read: 1, delay: 1 },
+    atRest: { read: 1, campaign: 1, cut: 2 },
+    on: { campaign: [3] },
+  },
+  'stale-reads': { ...THREE, opening: DEPOSED, anywhere: { read: 2, delay: 1, repeat: 1 } },
+  'deposed-reads': {
+    ...DEFERRING,
+    isLong: true,
+    opening: DEPOSED,
+    cutOff: 1,
+    anywhere: { read: 2, delay: 2, repeat: 1, cut: 1 },
+    atRest: { write: 1 },
+    on: { write: [3] },
+  },
+  'learner-reads': { ...REPLACING, anywhere: { read: 1 }, atRest: { campaign: 1, cut: 2 } },
+  forwarding: { ...THREE, opening: FORWARDED, anywhere: { write: 1, tick: 1, repeat: 1 } },
+  fenced: {
+    ...DEFERRING,
+    anywhere: { campaign: 1, delay: 1, repeat: 1 },
+    atRest: { write: 1 },
+    on: { write: [1, 2] },
+  },
+  'fenced-reelection': {
+    ...DEFERRING,
+    anywhere: { delay: 1, repeat: 1 },
+    atRest: { write: 1, campaign: 2 },
+    on: { write: [2] },
+  },
+  'fenced-restart': {
+    ...DEFERRING,
+    anywhere: { crash: 1, repeat: 1 },
+    atRest: { write: 2, tick: 1 },
+    on: { write: [2], tick: [1] },
+  },
+  'fenced-snapshot': {
+    ...DEFERRING,
+    anywhere: { cut: 1 },
+    atRest: { write: 1, compact: 1, campaign: 1, cut: 1, tick: 1 },
+  },
+};
+
+const MEMBERSHIP: Record<string, Case> = {
+  removals: { ...THREE, changes: REMOVALS, anywhere: { change: 2, campaign: 1 } },
+  shrink: {
+    ...DEFERRING,
+    changes: REMOVALS,
+    anywhere: { crash: 1, cut: 1 },
+    atRest: { change: 2, campaign: 1 },
+  },
+  grow: {
+    ...DEFERRING,
+    initialSize: 1,
+    changes: [
+      ['learner', 2],
+      ['voter', 2],
+      ['voter', 3],
+    ],
+    anywhere: { crash: 1 },
+    atRest: { change: 3, campaign: 1, cut: 1, read: 1 },
+  },
+  'replace-torn': {
+    ...REPLACING,
+    opening: PROMOTED,
+    anywhere: { crash: 1, cut: 1 },
+    atRest: { change: 1, campaign: 1, write: 1 },
+    on: { write: [1], crash: [2], campaign: [2, 3] },
+  },
+  'replace-slow-apply': {
+    ...REPLACING,
+    isLong: true,
+    anywhere: { delay: 1 },
+    atRest: { change: 2, campaign: 1, cut: 1, write: 1 },
+    on: { write: [1], campaign: [2, 3] },
+  },
+  'snapshot-members': {
+    ...REPLACING,
+    isLong: true,
+    anywhere: { crash: 1 },
+    atRest: { change: 2, compact: 1, tick: 1, campaign: 1, cut: 2 },
+    on: { compact: [1], tick: [1], crash: [2], campaign: [2] },
+  },
+};
+
+/** Member 1 was once the only voter, and member 2 leads. */
+const GROWN = {
+  ...DEFERRING,
+  size: 2,
+  initialSize: 1,
+  splitsAppends: true,
+  opening: [...LED, ...changing(['voter', 2]), [2, { kind: 'campaign' }]],
+  anywhere: { crash: 1, cut: 1 },
+  atRest: { wipe: 1, tick: 1, campaign: 2 },
+} as const;
+
+const WIPED = {
+  ...STRICT,
+  opening: LED,
+  anywhere: { crash: 1 },
+  atRest: { wipe: 1, write: 1, campaign: 1, cut: 2 },
+};
+
+const LOST_STATE: Record<string, Case> = {
+  'rollback-entries': {
+    ...STRICT,
+    anywhere: { rollBack: 1, delay: 2 },
+    atRest: { write: 1, campaign: 1 },
+    on: { write: [1], rollBack: [2], campaign: [3] },
+  },
+  'rollback-votes': {
+    ...STRICT,
+    isLong: true,
+    anywhere: { rollBack: 1, delay: 1 },
+    atRest: { campaign: 2, cut: 2 },
+  },
+  'rollback-restart': {
+    ...STRICT,
+    isLong: true,
+    anywhere: { crash: 1 },
+    atRest: { rollBack: 1, write: 1, campaign: 1, cut: 2 },
+    on: { write: [1] },
+  },
+  'rollback-reads': {
+    ...STRICT,
+    anywhere: { rollBack: 1 },
+    atRest: { read: 1, tick: 1, campaign: 1, cut: 2 },
+    on: { rollBack: [2], campaign: [2, 3], tick: [1] },
+  },
+  'wipe-restart': { ...WIPED, on: { write: [1], wipe: [2], crash: [2], campaign: [2, 3] } },
+  'wipe-any': { ...WIPED, isLong: true, on: { write: [1] } },
+  'rollback-members': {
+    ...REPLACING,
+    isLong: true,
+    isStrict: true,
+    opening: [...WITH_LEARNER, [2, { kind: 'backUp' }]],
+    anywhere: {},
+    atRest: { rollBack: 1, change: 2, write: 1, campaign: 1, cut: 2 },
+    on: { rollBack: [2], write: [1], campaign: [2, 3] },
+  },
+  'wipe-growing': {
+    ...GROWN,
+    size: 3,
+    isStrict: true,
+    changes: [['voter', 3]],
+    anywhere: { cut: 1 },
+    atRest: { wipe: 1, change: 1, tick: 1, campaign: 1, crash: 1 },
+  },
+  'wipe-grown': { ...GROWN, isStrict: true },
+  'wipe-grown-unchecked': { ...GROWN, on: { wipe: [1] } },
+  'wipe-shrunk-unchecked': {
+    ...DEFERRING,
+    size: 4,
+    initialSize: 4,
+    splitsAppends: true,
+    opening: [...LED, ...changing(['remove', 4]), [3, { kind: 'campaign' }]],
+    anywhere: { crash: 1, campaign: 1 },
+    atRest: { wipe: 1, tick: 1, campaign: 1 },
+    on: { wipe: [2], crash: [2], tick: [3], campaign: [1, 2] },
+  },
+};
+
+export const CASES: Readonly<Record<string, Case>> = {
+  ...REPLICATION,
+  ...DISKS,
+  ...REQUESTS,
+  ...MEMBERSHIP,
+  ...LOST_STATE,
 };

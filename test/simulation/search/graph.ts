@@ -1,27 +1,34 @@
 // The states of single members and the steps between them. A cluster's states combine the same few
-// over and over, so each step runs on a replica only once.
+// over and over, so each step runs on the real code only once.
 import { hash } from 'node:crypto';
-import type { MemberId } from '../../../node/src/base/index.ts';
-import { MessageType } from '../../../node/src/wire/gen/raft.ts';
-import { IDS, Machine, nameOf, type Event } from './machine.ts';
+import { present } from '../../../node/src/base/index.ts';
+import { nameOf } from './entries.ts';
+import type { Event } from './events.ts';
+import type { Machine } from './machine.ts';
+import { copyOf, textOf } from './values.ts';
 
-/** An event at the member with this position. Equal steps are the same object. */
+const MACHINES_IN_MEMORY = 10_000;
+
+/** An event at a member. Equal steps are the same object. */
 export interface Step {
   readonly number: number;
-  readonly at: number;
+  readonly id: number;
   readonly event: Event;
+  /** The sender, or 0 if the network is not involved. */
+  readonly from: number;
 }
 
-export interface MemberState extends Pick<
-  Machine,
-  'id' | 'committed' | 'ledTerms' | 'votes' | 'log'
-> {
+/** A member's state, and what the invariants need to know about it. */
+export interface MemberState extends Pick<Machine, 'id' | 'log' | 'votes' | 'listing'> {
   readonly number: number;
-  /** Replaying these recreates the state. */
-  readonly history: readonly Event[];
+  readonly origin: readonly [MemberState, Step] | undefined;
+  /** Dropped to save memory, and then recomputed from `origin`. */
+  machine: Machine | undefined;
   readonly stored: readonly string[];
-  /** The term that it leads, or 0. */
-  readonly leads: number;
+  readonly committed: number;
+  readonly term: number;
+  readonly isLeader: boolean;
+  readonly quorum: number;
   readonly outcomes: Map<Step, Outcome>;
 }
 
@@ -33,80 +40,70 @@ interface Outcome {
 export class Graph {
   private readonly states = new Map<string, MemberState>();
   private readonly steps = new Map<string, Step>();
+  private readonly inMemory: MemberState[] = [];
+  private keptCount = 0;
 
-  initial(id: MemberId): MemberState {
-    return this.stateOf(new Machine(id), []);
-  }
-
-  step(at: number, event: Event): Step {
-    const key = `${at} ${textOf(event)}`;
-    if (!this.steps.has(key)) this.steps.set(key, { number: this.steps.size, at, event });
-    return this.steps.get(key)!;
+  step(id: number, event: Event): Step {
+    const key = `${id} ${textOf(event)}`;
+    let step = this.steps.get(key);
+    if (step === undefined) {
+      step = { number: this.steps.size, id, event, from: 'from' in event ? event.from : 0 };
+      this.steps.set(key, step);
+    }
+    return step;
   }
 
   /** @throws Error if an assertion of the replica or its machine fails */
   outcome(from: MemberState, step: Step): Outcome {
     const known = from.outcomes.get(step);
     if (known !== undefined) return known;
-    const machine = new Machine(from.id);
-    for (const event of from.history) machine.step(event);
-    const caused = machine
-      .step(step.event)
-      .map((event) =>
-        this.step(event.kind === 'receive' ? IDS.indexOf(event.message.to) : step.at, event),
-      );
-    const outcome = { state: this.stateOf(machine, [...from.history, step.event]), caused };
+    const machine = copyOf(this.machineIn(from));
+    const caused = machine.step(step.event).map(([id, event]) => this.step(id, event));
+    const outcome = { state: this.stateOf(machine, [from, step]), caused };
     from.outcomes.set(step, outcome);
     return outcome;
   }
 
-  private stateOf(machine: Machine, history: readonly Event[]): MemberState {
+  stateOf(machine: Machine, origin?: MemberState['origin']): MemberState {
     const key = hash('sha1', textOf(machine), 'base64');
-    let state = this.states.get(key);
-    if (state === undefined) {
-      const { id, committed, ledTerms, votes, log, disk, replica } = machine;
-      const stored = disk.entries.map(nameOf);
-      const leads = replica.isLeader ? replica.status.term : 0;
-      const number = this.states.size;
-      state = {
-        number,
-        history,
-        id,
-        committed,
-        ledTerms,
-        votes,
-        log,
-        stored,
-        leads,
-        outcomes: new Map(),
-      };
-      this.states.set(key, state);
-    }
+    const known = this.states.get(key);
+    if (known !== undefined) return known;
+    const { id, log, votes, listing, disk } = machine;
+    const replica = machine.process?.replica;
+    const state: MemberState = {
+      number: this.states.size,
+      origin,
+      machine,
+      id,
+      log,
+      votes,
+      listing,
+      stored: disk.entries.map(nameOf),
+      committed: replica?.log.committed ?? 0,
+      term: replica?.status.term ?? 0,
+      isLeader: replica?.isLeader ?? false,
+      quorum: Math.floor((replica?.status.voters.size ?? 0) / 2) + 1,
+      outcomes: new Map(),
+    };
+    if (origin !== undefined) this.keep(state);
+    this.states.set(key, state);
     return state;
   }
-}
 
-/** Covers every field, so that no two different states are taken for one. */
-function textOf(value: unknown, instances: object[] = []): string {
-  if (typeof value === 'function') return '';
-  if (typeof value !== 'object' || value === null) return String(value);
-  // Longer arrays are large payloads, which repeat one byte.
-  if (value instanceof Uint8Array) return value.length > 1024 ? `${value[0]}…` : value.join('.');
-  const isCollection = Array.isArray(value) || value instanceof Set || value instanceof Map;
-  if (!isCollection && value.constructor !== Object) {
-    if (instances.includes(value)) return `@${instances.indexOf(value)}`;
-    instances.push(value);
+  private machineIn(state: MemberState): Machine {
+    if (state.machine !== undefined) return state.machine;
+    const [from, step] = present(state.origin, 'a first state keeps its machine');
+    const machine = copyOf(this.machineIn(from));
+    machine.step(step.event);
+    state.machine = machine;
+    this.keep(state);
+    return machine;
   }
-  let text = '(';
-  for (const part of isCollection ? value : Object.values(value))
-    text += `${textOf(part, instances)},`;
-  return `${text})`;
-}
 
-export function describeStep({ at, event }: Step): string {
-  if (event.kind !== 'receive') return `${IDS[at]}: ${Object.values(event).join(' ')}`;
-  const { type, from, term, index, logTerm, commit, entries, reject } = event.message;
-  const kind = Object.keys(MessageType)[type];
-  const position = `term ${term}, index ${index}, logTerm ${logTerm}, commit ${commit}`;
-  return `${IDS[at]}: ${reject ? 'rejecting ' : ''}${kind} from ${from} (${position}) [${entries.map(nameOf).join()}]`;
+  private keep(state: MemberState): void {
+    const slot = this.keptCount++ % MACHINES_IN_MEMORY;
+    const oldest = this.inMemory[slot];
+    if (oldest !== undefined) oldest.machine = undefined;
+    this.inMemory[slot] = state;
+  }
 }

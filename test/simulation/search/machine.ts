@@ -1,118 +1,133 @@
-// A real replica with a model of its disk and database. It checks what one member can violate
-// alone.
+// One member across its restarts. It does the work that the replica hands out, as replica-driver.ts
+// and apply-effects.ts do, and checks what one member can violate alone.
+import { confStateOf } from '../../../node/src/apply/index.ts';
 import { assert, present, type MemberId } from '../../../node/src/base/index.ts';
-import { SILENT_LOGGER } from '../../../node/src/base/logger.ts';
-import { Log, Replica, type DiskWrite } from '../../../node/src/raft/index.ts';
-import { decode, encode } from '../../../node/src/wire/index.ts';
+import { Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
+import { ModelDisk } from './disk.ts';
 import {
-  ConfState,
-  Entry,
-  EntryType,
-  Message,
-  MessageType,
-  type Snapshot,
-} from '../../../node/src/wire/gen/raft.ts';
+  changeEntry,
+  clusterMember,
+  contentOf,
+  entriesIn,
+  isChange,
+  MemberList,
+  nameOf,
+  snapshotOf,
+} from './entries.ts';
+import type { Addressed, Event, Listing, WritePart } from './events.ts';
+import { Process, type Setup } from './process.ts';
+import { checkAcknowledgement, checkCampaign, checkVote } from './promises.ts';
+import { copyOf } from './values.ts';
 
-export const IDS = [1n, 2n, 3n];
-/** Such an entry fills an append, so it is acknowledged separately from the next. */
-const LARGE_BYTES = 1024 * 1024;
-const FIRST_ENTRY = Entry.create({ index: 1, term: 1 });
-
-export type Event =
-  | { readonly kind: 'receive'; readonly message: Message }
-  | { readonly kind: 'sync' | 'apply' | 'campaign' | 'suspect' | 'tick' | 'compact' }
-  /** `value` is the payload, the member to remove, or the index that the read must reach. */
-  | { readonly kind: 'propose' | 'proposeLarge' | 'remove' | 'read'; readonly value: number }
-  | { readonly kind: 'snapshotEnded'; readonly to: MemberId }
-  | {
-      readonly kind: 'crash';
-      /** What survives of the write in progress. */
-      readonly keeps: 'nothing' | 'entries' | 'all';
-      readonly keepsDatabase: boolean;
-    };
-
-/** Identifies an entry among those with its index. */
-export const nameOf = ({ term, type, data }: Entry): string =>
-  `${term}:${type === EntryType.EntryNormal ? '' : 'remove '}${data[0] ?? ''}`;
+export const idsUpTo = (count: number): number[] =>
+  Array.from({ length: count }, (_, at) => at + 1);
 
 export class Machine {
-  readonly id: MemberId;
-  replica: Replica;
-  /** `entries` starts at index 1. Those up to `base` stand for a snapshot. */
-  disk = { term: 1, vote: 0n, commit: 1, base: 1, entries: [FIRST_ENTRY] };
-  /** These three outlive crashes. `term` is the one in which the member learned of the commit. */
-  readonly committed: { readonly name: string; readonly term: number }[] = [];
-  readonly ledTerms = new Set<number>();
+  readonly id: number;
+  disk = new ModelDisk();
+  /** Undefined until the member first starts. */
+  process: Process | undefined = undefined;
+  /** By term. They outlive the disk. */
   readonly votes = new Map<number, MemberId>();
-  private database = [FIRST_ENTRY];
-  private writing: DiskWrite | undefined = undefined;
-  private applying: Entry[] | Snapshot | undefined = undefined;
-  private readonly forwarded: Message[] = [];
-  private starts = 0;
+  private readonly setup: Setup;
+  private joined: Listing | undefined = undefined;
+  private backup: ModelDisk | undefined = undefined;
+  private hasLostState = false;
+  private readonly caused: Addressed[] = [];
 
-  constructor(id: MemberId) {
+  constructor(id: number, setup: Setup) {
     this.id = id;
-    this.replica = this.start();
+    this.setup = setup;
   }
 
-  /** Returns the events that follow from this one: messages, and the ends of syncs and applies. */
-  step(event: Event): Event[] {
-    this.handle(event);
-    const { replica } = this;
-    const next: Event[] = [];
-    for (const { entries, from } of this.forwarded.splice(0))
-      if (replica.canPropose) replica.propose(entries, from);
-    while (this.applying === undefined && (this.applying = replica.nextToApply())) {
-      // The moment of applying matters only if the members change.
-      const isPlain =
-        Array.isArray(this.applying) &&
-        this.applying.every(({ type }) => type === EntryType.EntryNormal);
-      if (isPlain) this.apply();
-      else next.push({ kind: 'apply' });
-    }
-    const write = replica.startWrite();
-    if (write !== undefined) next.push({ kind: 'sync' });
-    this.writing ??= write;
-    this.observe(event);
-    for (const message of replica.flush(true)) {
-      this.checkPromise(message);
-      next.push({ kind: 'receive', message });
-      if (message.type !== MessageType.MsgSnap) continue;
-      message.snapshot = snapshotOf(this.database);
-      next.push({ kind: 'snapshotEnded', to: message.to });
-    }
-    return next;
-  }
-
-  /** The whole log in memory, with the committed entries in place of those that have left it. */
+  /** The whole log, with the database or the snapshot in place of entries that have left memory. */
   get log(): string[] {
-    const { log } = this.replica;
-    const released = this.committed.slice(0, log.base.index).map(({ name }) => name);
-    return [...released, ...log.slice(log.base.index, log.lastIndex).map(nameOf)];
+    if (this.process === undefined) return [];
+    const { log, status } = this.process.replica;
+    const before = status.snapshot === undefined ? this.disk.database : entriesIn(status.snapshot);
+    const inMemory = log.slice(log.base.index, log.lastIndex);
+    return [...before.slice(0, log.base.index), ...inMemory].map(nameOf);
   }
 
-  private handle(event: Event): void {
-    const { replica } = this;
+  /** What this member responds to one that joins. */
+  get listing(): Listing {
+    const { database } = this.disk;
+    const index = database.findLast(isChange)?.index ?? 0;
+    return { members: new MemberList(database).list(), index };
+  }
+
+  /** Returns the events that follow from this one. */
+  step(event: Event): Addressed[] {
+    if (this.process !== undefined) this.handle(event, this.process);
+    else if (event.kind === 'join' || event.kind === 'boot') {
+      if (event.kind === 'join') this.joined = event.listing;
+      this.start();
+    }
+    if (this.process !== undefined) this.work(this.process, event.kind === 'sendDeferred');
+    return this.caused.splice(0);
+  }
+
+  private work(process: Process, sendsDeferred: boolean): void {
+    const { id, caused } = this;
+    const { replica, proposer } = process;
+    while (process.applying === undefined && (process.applying = replica.nextToApply())) {
+      // The moment of applying matters only if the members change.
+      if (Array.isArray(process.applying) && !process.applying.some(isChange)) this.apply(process);
+      else caused.push([id, { kind: 'apply' }]);
+    }
+    proposer.flush();
+    const write = replica.startWrite();
+    if (write !== undefined) caused.push([id, { kind: 'sync' }]);
+    process.writing ??= write;
+    for (const message of replica.flush(sendsDeferred || this.setup.defers !== true))
+      this.send(message);
+    if (replica.hasDeferred && !process.isDeferring) {
+      process.isDeferring = true;
+      caused.push([id, { kind: 'sendDeferred' }]);
+    }
+    if (replica.hasFinishedJoin) this.disk.joined = undefined;
+  }
+
+  private send(message: Message): void {
+    const { id, disk, caused } = this;
+    const { type, to } = message;
+    checkVote(message, disk, this.votes);
+    if (type === MessageType.MsgAppResp && !message.reject)
+      checkAcknowledgement(message, disk, this.log);
+    caused.push([Number(to), { kind: 'receive', from: id, message }]);
+    if (type !== MessageType.MsgSnap) return;
+    message.snapshot = snapshotOf(disk.database);
+    caused.push([id, { kind: 'snapshotEnded', to }]);
+  }
+
+  private handle(event: Event, process: Process): void {
+    const { replica } = process;
     switch (event.kind) {
-      case 'receive': {
-        const { message } = event;
-        const isCurrent = message.term >= replica.status.term;
-        assert(!isCurrent || !replica.gate.conflictIn(message), 'no history contradicts another');
-        const before = this.log.join();
-        replica.receive(message);
-        return assert(isCurrent || this.log.join() === before, 'a former leader changes no log');
+      case 'receive':
+        return this.receive(event.message, event.from, process);
+      case 'query': {
+        const report = replica.reportOn(BigInt(event.from));
+        const members = process.list().map(({ id }) => id);
+        const { start } = event;
+        this.caused.push([event.from, { kind: 'report', from: this.id, start, report, members }]);
+        return;
       }
+      case 'report':
+        if (event.start !== process.start) return;
+        replica.receiveReport(event.report, event.members);
+        return this.query(event.members, process);
       case 'sync':
-        this.persist('all');
+        this.persist('all', process);
         return replica.finishWrite();
       case 'apply':
-        return this.apply();
-      case 'campaign': {
-        // The strongest kind of campaign: it needs no pre-vote, and no timeout on the voters.
-        const { term } = replica.status;
-        const from = (this.id % 3n) + 1n;
-        return replica.receive(Message.create({ type: MessageType.MsgTimeoutNow, from, term }));
-      }
+        return this.apply(process);
+      case 'sendDeferred':
+        process.isDeferring = false;
+        return;
+      case 'snapshotEnded':
+        return replica.snapshotEnded(event.to, true);
+      case 'campaign':
+        return this.campaign(process);
       case 'suspect':
         return replica.leader === 0n ? undefined : replica.peerDown(replica.leader);
       case 'tick':
@@ -121,126 +136,114 @@ export class Machine {
         return replica.log.release(replica.log.applied);
       case 'read':
         return replica.read(Uint8Array.of(event.value));
-      case 'snapshotEnded':
-        return replica.snapshotEnded(event.to, true);
-      case 'crash':
-        this.persist(event.keeps);
-        if (!event.keepsDatabase) this.database = [];
-        this.applying = undefined;
-        this.replica = this.start();
+      case 'write':
+      case 'writeLarge':
+        return process.write(event.value, event.kind === 'writeLarge');
+      case 'change': {
+        const isValid = new MemberList(this.disk.database).allows(event.change);
+        // It bypasses the queue, as a change from etcd does, so it can come too early.
+        if (isValid && replica.isLeader && replica.canPropose)
+          replica.propose([changeEntry(event.change)]);
         return;
-      default: {
-        const type = event.kind === 'remove' ? EntryType.EntryConfChange : EntryType.EntryNormal;
-        const data = payloadOf(event.value, event.kind === 'proposeLarge');
-        if (replica.canPropose) replica.propose([Entry.create({ type, data })]);
       }
+      case 'backUp':
+        this.backup = copyOf(this.disk);
+        return;
+      case 'rollBack':
+        return this.replaceDisk(copyOf(present(this.backup, 'the opening makes a backup')));
+      case 'wipe':
+        this.joined = event.listing;
+        return this.replaceDisk(new ModelDisk());
+      case 'crash':
+        this.persist(event.keeps, process);
+        this.disk.recoverDatabase(event.keepsDatabase);
+        return this.start();
+      case 'boot':
+      case 'join':
     }
   }
 
-  private start(): Replica {
-    const { term, vote, commit, base, entries } = this.disk;
-    if (this.database.length < base) this.database = entries.slice(0, base);
-    const last = this.database.at(-1)!;
-    const applied = entries[last.index - 1]?.term === last.term ? last.index : base;
-    const starts = ++this.starts;
-    return new Replica({
-      id: this.id,
-      log: new Log(entries[base - 1], entries.slice(base), Math.max(commit, applied), applied),
-      hardState: { term, vote },
-      members: membersAfter(this.database),
-      stored: { index: last.index, term: last.term },
-      diskCheck: undefined,
-      electionTicks: 4,
-      preVote: true,
-      random: { uint32: () => 4 * starts },
-      logger: { ...SILENT_LOGGER, error: (text) => assert(false, text) },
-      host: {
-        onReadIndex: (context, index) =>
-          assert(index >= context[0]!, 'a read sees earlier commits'),
-        onProposal: (message) => void this.forwarded.push(message),
-        readLogFiles: () => undefined,
-        hasWatchers: () => true,
-      },
-    });
+  private receive(message: Message, from: number, process: Process): void {
+    const { replica } = process;
+    // The transport rejects removed members.
+    if (process.isRemoved(BigInt(from))) return;
+    const isCurrent = message.term >= replica.status.term;
+    // The history check drops these. A member whose database was ahead of its log can have lost the
+    // term that would rule out their sender.
+    if (isCurrent && replica.gate.conflictIn(message) !== undefined)
+      return assert(process.start > 1, 'no history contradicts another');
+    if ((message.snapshot?.metadata?.index ?? Infinity) < process.storedIndex) return;
+    const before = isCurrent ? '' : this.log.join();
+    replica.receive(message);
+    assert(isCurrent || this.log.join() === before, 'a former leader changes no log');
   }
 
-  private persist(part: 'nothing' | 'entries' | 'all'): void {
-    const { writing, disk } = this;
-    this.writing = undefined;
-    if (writing === undefined || part === 'nothing') return;
-    for (const entry of writing.entries) {
-      assert(entry.index <= disk.entries.length + 1, 'the log on disk has no gap');
-      disk.entries = [...disk.entries.slice(0, entry.index - 1), entry];
-    }
-    // A snapshot counts only with the commit index that covers it.
-    if (part === 'entries') return;
-    if (writing.snapshot !== undefined) {
-      disk.entries = entriesIn(writing.snapshot);
-      disk.base = disk.entries.length;
-    }
-    const { term, vote, commit } = writing.hardState;
-    assert(term > disk.term || disk.vote === 0n || disk.vote === vote, 'a stored vote stays');
-    assert(commit <= disk.entries.length, 'the stored commit index is within the stored log');
-    Object.assign(disk, { term, vote, commit });
+  /** The strongest kind of campaign: it needs no pre-vote, and no timeout on the voters. */
+  private campaign({ replica }: Process): void {
+    const { term } = replica.status;
+    replica.receive(Message.create({ type: MessageType.MsgTimeoutNow, from: 99n, term }));
+    if (replica.status.term > term && this.joined) checkCampaign(this.disk, this.joined);
   }
 
-  private apply(): void {
-    const work = present(this.applying, 'something is being applied');
-    this.applying = undefined;
-    const entries = Array.isArray(work) ? work : entriesIn(work);
-    const added = entries.filter(({ index }) => index > this.database.length);
-    this.database = [...this.database, ...added];
-    if (added.some(({ type }) => type !== EntryType.EntryNormal))
-      this.replica.setMembers(membersAfter(this.database));
-    this.replica.appliedTo(entries.at(-1)!.index);
+  private replaceDisk(disk: ModelDisk): void {
+    this.disk = disk;
+    this.hasLostState = true;
+    // A lost vote for itself elects nobody. Without the stale-disk check, any vote can be repeated.
+    for (const [term, candidate] of this.votes)
+      if (candidate === BigInt(this.id) || this.setup.isStrict !== true) this.votes.delete(term);
+    this.start();
   }
 
-  private observe(event: Event): void {
-    const { log, status, isLeader } = this.replica;
-    if (isLeader) this.ledTerms.add(status.term);
-    const snapshot = event.kind === 'receive' ? event.message.snapshot : undefined;
-    const outside = snapshot === undefined ? [FIRST_ENTRY] : entriesIn(snapshot);
-    for (let index = 1; index <= log.committed; index++) {
-      const entry = log.at(index) ?? outside[index - 1];
-      if (entry === undefined) continue;
-      const { name } = (this.committed[index - 1] ??= { name: nameOf(entry), term: status.term });
-      assert(name === nameOf(entry), 'a committed entry never changes');
+  private start(): void {
+    const { id, setup, disk, hasLostState, joined } = this;
+    const members = joined?.members ?? idsUpTo(setup.initialSize).map((one) => clusterMember(one));
+    const plan = { members, isJoining: joined !== undefined };
+    const start = (this.process?.start ?? 0) + 1;
+    this.process = new Process({ id, setup, disk, start, hasLostState, plan });
+    this.query(this.process.peers, this.process);
+  }
+
+  /** Requests one report from each peer that the member knows or learns of. */
+  private query(peers: readonly MemberId[], { queried, start }: Process): void {
+    for (const peer of peers) {
+      if (queried.has(peer) || peer === BigInt(this.id)) continue;
+      queried.add(peer);
+      this.caused.push([Number(peer), { kind: 'query', from: this.id, start }]);
     }
   }
 
-  private checkPromise({ type, to, term, index, reject }: Message): void {
-    const { disk, log } = this;
-    if (reject) return;
-    if (type === MessageType.MsgVote || type === MessageType.MsgVoteResp) {
-      const candidate = type === MessageType.MsgVote ? this.id : to;
-      assert(disk.term === term && disk.vote === candidate, 'a vote is durable when it is sent');
-      assert((this.votes.get(term) ?? candidate) === candidate, 'a member votes once per term');
-      this.votes.set(term, candidate);
-    } else if (type === MessageType.MsgAppResp) {
-      const isStored =
-        disk.entries.slice(0, index).map(nameOf).join() === log.slice(0, index).join();
-      assert(disk.term === term && isStored, 'acknowledged entries are durable, with their term');
+  private persist(part: WritePart, process: Process): void {
+    if (process.writing !== undefined) this.disk.write(process.writing, part);
+    process.writing = undefined;
+  }
+
+  private apply(process: Process): void {
+    const { replica, proposer, waiters } = process;
+    const work = present(process.applying, 'something is being applied');
+    process.applying = undefined;
+    const isSnapshot = !Array.isArray(work);
+    const entries = isSnapshot ? entriesIn(work) : work;
+    for (const entry of entries) {
+      const own = this.disk.database[entry.index - 1];
+      assert(own === undefined || nameOf(own) === nameOf(entry), 'the log matches the database');
+      if (own === undefined) this.disk.database.push(entry);
+      if (isSnapshot) continue;
+      const content = contentOf(entry);
+      if (content === 0n) proposer.onTermApplied(entry.term);
+      else if (own !== undefined) continue;
+      else if (typeof content === 'bigint') waiters.resolve(content, {});
+      else this.onChangeApplied(content[1], process);
     }
+    if (isSnapshot) {
+      replica.setMembers(confStateOf(process.list()));
+      waiters.unfence();
+    }
+    replica.appliedTo(entries.at(-1)!.index);
+  }
+
+  private onChangeApplied(changed: number, process: Process): void {
+    process.replica.setMembers(confStateOf(process.list()));
+    if (process.replica.isLeader && changed > this.setup.initialSize)
+      this.caused.push([changed, { kind: 'join', listing: this.listing }]);
   }
 }
-
-const largePayloads: Uint8Array[] = [];
-
-function payloadOf(value: number, isLarge: boolean): Uint8Array {
-  if (!isLarge) return Uint8Array.of(value);
-  return (largePayloads[value] ??= new Uint8Array(LARGE_BYTES).fill(value));
-}
-
-function membersAfter(entries: readonly Entry[]): ConfState {
-  const changes = entries.filter(({ type }) => type !== EntryType.EntryNormal);
-  const voters = IDS.filter((id) => !changes.some(({ data }) => data[0] === Number(id)));
-  return ConfState.create({ voters });
-}
-
-function snapshotOf(entries: Entry[]): Snapshot {
-  const { index, term } = entries.at(-1)!;
-  const metadata = { index, term, confState: membersAfter(entries) };
-  return { data: encode(Message, Message.create({ entries })), metadata };
-}
-
-const entriesIn = ({ data }: Snapshot): Entry[] => decode(Message, data).entries;

@@ -7,7 +7,7 @@ import { CASES } from './cases.ts';
 import { explore } from './search.ts';
 
 export function runSearch(scenario: Scenario, name: string): RunReport {
-  const { violation } = explore(...present(CASES[name], `there is a search named ${name}`));
+  const { violation } = explore(present(CASES[name], `there is a search named ${name}`));
   const report = failedReport(scenario, 'search', violation ?? '');
   return violation === undefined ? { ...report, violations: [] } : report;
 }
