@@ -3,11 +3,18 @@
 // campaign on it.
 import type { MemberId } from '../base/index.ts';
 import type { EntryId } from './entry-id.ts';
+import type { Log } from './log.ts';
 import type { JoinedList } from './options.ts';
-import type { State } from './state.ts';
+
+/** The replica's log, and its members as of the last applied entry. */
+interface AppliedState {
+  readonly log: Log;
+  readonly voters: ReadonlySet<MemberId>;
+  readonly learners: ReadonlySet<MemberId>;
+}
 
 export class Join {
-  private readonly state: State;
+  private readonly state: AppliedState;
   private readonly joined: JoinedList | undefined;
   /** The term of the newest leader, and its commit index when this member first heard from it. */
   private target: EntryId | undefined = undefined;
@@ -15,9 +22,9 @@ export class Join {
   private caughtUpIndex: number | undefined = undefined;
   private durableCommit = 0;
 
-  constructor(state: State) {
+  constructor(state: AppliedState, joined: JoinedList | undefined) {
     this.state = state;
-    this.joined = state.options.joined;
+    this.joined = joined;
   }
 
   /** Whether the member list may be older than the joined one. */

@@ -48,7 +48,7 @@ export class State {
     this.id = options.id;
     this.log = options.log;
     this.gate = new HistoryGate(options.log, options.stored);
-    this.join = new Join(this);
+    this.join = new Join(this, options.joined);
     this.term = options.hardState.term;
     this.vote = options.hardState.vote;
     this.onDisk = options.hardState;

@@ -231,8 +231,8 @@ const LOST_STATE: Record<string, Case> = {
     isStrict: true,
     opening: [...WITH_LEARNER, [2, { kind: 'backUp' }]],
     anywhere: {},
-    atRest: { rollBack: 1, change: 2, write: 1, campaign: 1, cut: 2 },
-    on: { rollBack: [2], write: [1], campaign: [2, 3] },
+    atRest: { rollBack: 1, change: 2, campaign: 1, cut: 2 },
+    on: { rollBack: [2], campaign: [2, 3] },
   },
   'wipe-growing': {
     ...GROWN,

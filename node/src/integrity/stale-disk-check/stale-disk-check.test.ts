@@ -92,6 +92,27 @@ describe('a starting member', () => {
     expect(asked).toHaveLength(count);
   });
 
+  test.each([0, 1])('reaches a peer if only address %i of two is current', async (current) => {
+    const replica = testReplica(1n, [1n, 2n], {
+      diskCheck: { peers: [2n], timeoutTicks: undefined },
+    });
+    const known = ['http://a', 'http://b'].map((url) => ({ ...memberOf(2n), peerUrls: [url] }));
+    new StaleDiskCheck({
+      replica,
+      clock: new FakeClock(),
+      logger: SILENT_LOGGER,
+      electionTimeoutMs: 1_000,
+      members: () => known,
+      fetchReport: (member) =>
+        member === known[current]
+          ? Promise.resolve(reportOf(2n, { voters: [1n, 2n] }))
+          : Promise.reject(new Error('connection refused')),
+      wake() {},
+    }).start();
+    await Promise.resolve();
+    expect(replica.diskCheck.isCollecting).toBe(false);
+  });
+
   test('without peers participates immediately', () => {
     const { replica, vouching, asked } = setUp(0, [1n]);
     vouching.start();
