@@ -217,8 +217,8 @@ async function hasLeft({ member, pods, client, isRemoved }: ShutdownDeps): Promi
  * Transfers leadership to an eligible member, if there is one. Preferred successors come first, then
  * those that have been connected longest, and damaged members last.
  */
-async function transferLeadership(
-  deps: ShutdownDeps,
+export async function transferLeadership(
+  deps: Pick<ShutdownDeps, 'member' | 'logger'>,
   mayLead: (id: MemberId) => boolean,
 ): Promise<void> {
   const { member, logger } = deps;

@@ -1,6 +1,7 @@
 // No automatic transfer prefers a member with a damaged database to a healthy one.
 import { expect, test } from 'vitest';
-import { present } from '../../../node/src/base/index.ts';
+import { present, SILENT_LOGGER } from '../../../node/src/base/index.ts';
+import { transferLeadership } from '../../../node/src/pod/shutdown.ts';
 import { putRequest } from '../rules/script.ts';
 import { memberOn, Story } from '../testing/story.ts';
 import { DATABASE, type Host } from './host.ts';
@@ -61,4 +62,11 @@ test.each([2, 3])('it is the target if no other member can be (%i members)', asy
   await story.forMs(3_000);
   await story.result(memberOn(leader).leadership.transferAway());
   expect(story.leader.name).toBe(damaged.name);
+});
+
+test('a pod that shuts down passes over it', async () => {
+  const { story, leader, healthy } = await withDamagedMember(3);
+  const deps = { member: memberOn(leader), logger: SILENT_LOGGER };
+  await story.result(transferLeadership(deps, () => true));
+  expect(story.leader.name).toBe(healthy[0]!.name);
 });

@@ -1,5 +1,6 @@
 // Rules for fenced proposals: a write is proposed again only if it can never be committed.
 import { describe, expect, test } from 'vitest';
+import { entryRequest } from '../../../node/src/apply/index.ts';
 import type { MemberId } from '../../../node/src/base/index.ts';
 import type { Message } from '../../../node/src/wire/gen/raft.ts';
 import { elect, follower, leader, offerSnapshot } from './roles.ts';
@@ -100,11 +101,42 @@ describe('a forwarded write', () => {
 
   test('is not when the first entry of its own term is applied', async () => {
     const subject = await follower();
-    await subject.deliver(B, 'MsgApp', { ...append(3, [4, 2], [EMPTY], 4), ...FENCING });
+    await subject.deliver(B, 'MsgHeartbeat', { term: 3, ...FENCING });
     track(subject.member.propose(putRequest('x')));
     await subject.forMs();
-    await subject.deliver(B, 'MsgHeartbeat', { term: 3, commit: 5, ...FENCING });
+    await subject.deliver(B, 'MsgApp', append(3, [4, 2], [EMPTY], 5));
     expect(proposalsTo(subject, B)).toHaveLength(1);
+  });
+
+  test('is not when a term before its own is applied', async () => {
+    const subject = await follower();
+    await subject.deliver(A, 'MsgApp', append(3, [4, 2], [EMPTY], 4));
+    await subject.deliver(A, 'MsgHeartbeat', { term: 4, ...FENCING });
+    track(subject.member.propose(putRequest('x')));
+    await subject.forMs();
+    await subject.deliver(B, 'MsgApp', { ...append(5, [5, 3], [], 5), ...FENCING });
+    expect([subject.member.raft().appliedIndex, proposalsTo(subject, B)]).toEqual([5, []]);
+  });
+
+  test('is not if it was applied, and its response waits for the NOSPACE alarm', async () => {
+    const subject = await follower([], { flags: { 'quota-backend-bytes': '1' } });
+    await subject.deliver(A, 'MsgHeartbeat', { term: 2, ...FENCING });
+    track(subject.member.propose(putRequest('x')));
+    const write = { data: only(await subject.forMs(), 'MsgProp')[0]!.entries[0]!.data };
+    await subject.deliver(A, 'MsgApp', append(2, [4, 2], [write], 5));
+    await subject.deliver(B, 'MsgApp', append(3, [5, 2], [EMPTY], 6));
+    const entries = proposalsTo(subject, B).flatMap(({ entries }) => entries);
+    expect(entries.map(({ data }) => entryRequest(data).alarm !== undefined)).toEqual([true]);
+  });
+
+  test('is no longer resent after three election timeouts', async () => {
+    const { subject } = await withForwardedWrite();
+    const heartbeats = async (count: number): Promise<number> => {
+      for (let at = 0; at < count; at++) await subject.deliver(A, 'MsgHeartbeat', { term: 2 }, 100);
+      return proposalsTo(subject, A).length;
+    };
+    const count = await heartbeats(31);
+    expect([count > 1, await heartbeats(100)]).toEqual([true, count]);
   });
 
   test.each([2, 3])('is not after a snapshot of term %i, which may contain it', async (term) => {

@@ -1,10 +1,13 @@
 // Rules for the history check: a member never follows a history that contradicts its own.
 import { describe, expect, test } from 'vitest';
+import { jsonFromMembers } from '../../../node/src/apply/index.ts';
 import { crc32c } from '../../../node/src/base/index.ts';
 import { DATABASE } from '../cluster/host.ts';
-import { follower, grants, offerSnapshot } from './roles.ts';
+import { follower, grants, offerSnapshot, started } from './roles.ts';
 import { A, append, B, EMPTY, only, put } from './script.ts';
 import type { Subject } from './subject.ts';
+
+const LANDMARKS = '/data/member/history';
 
 const landmark = (key: string): number[] => [5, 2, crc32c(0, put(key).data!)];
 
@@ -79,6 +82,38 @@ describe('an append is ignored', () => {
   });
 });
 
+test('so is a snapshot with an earlier term after a committed entry', async () => {
+  const subject = await withData();
+  await subject.deliver(A, 'MsgApp', append(3, [5, 2], [EMPTY], 6));
+  serve(subject);
+  const snapshot = await offerSnapshot(subject, 2, [put('x'), put('y'), put('z')]);
+  await subject.deliver(A, 'MsgSnap', { ...snapshot, term: 3 }, 100);
+  expect(subject.member.store.revision).toBe(2);
+});
+
+test("a peer's landmark is compared with an uncommitted entry too", async () => {
+  const subject = await follower([put('x')]);
+  serve(subject, landmark('other'));
+  await subject.forMs(2_100);
+  await subject.deliver(A, 'MsgApp', append(2, [5, 2], [], 5));
+  expect(subject.commitIndex).toBe(4);
+});
+
+test("a snapshot brings its sender's landmarks", async () => {
+  const subject = await follower();
+  serve(subject, landmark('x'));
+  await subject.deliver(A, 'MsgSnap', await offerSnapshot(subject, 2, [put('x'), put('y')]), 100);
+  const [index, term, checksum] = landmark('x');
+  expect(subject.member.history.landmarks()).toContainEqual({ index, term, checksum });
+});
+
+test('messages from other members than the leader do not postpone a comparison', async () => {
+  const subject = await withData();
+  serve(subject, landmark('other'));
+  for (let at = 0; at < 25; at++) await subject.deliver(B, 'MsgPreVote', { term: 3 }, 100);
+  expect(await grants(subject, B, 4, [9, 3])).toBe(false);
+});
+
 test('a member exits once a contradicting peer has led for three election timeouts', async () => {
   const subject = await withData();
   serve(subject, landmark('other'));
@@ -98,6 +133,7 @@ describe('a member whose database is ahead of its log', () => {
     const subject = await follower();
     subject.powerOff();
     subject.disk.setContent(DATABASE, donor.disk.contentOf(DATABASE));
+    subject.disk.setContent(LANDMARKS, donor.disk.contentOf(LANDMARKS));
     return subject.start();
   }
 
@@ -105,6 +141,12 @@ describe('a member whose database is ahead of its log', () => {
     const subject = await ahead();
     await subject.deliver(B, 'MsgApp', append(3, [4, 2], [EMPTY]));
     expect(subject.stored.lastIndex).toBe(4);
+  });
+
+  test('exits if a resent entry has other content than the one that it applied', async () => {
+    const subject = await ahead();
+    const resent = subject.deliver(A, 'MsgApp', append(2, [4, 2], [put('other')], 5), 100);
+    await expect(resent).rejects.toThrow('the log contradicts the database');
   });
 
   test('installs no snapshot that is older than it', async () => {
@@ -125,4 +167,18 @@ describe('a member whose database is ahead of its log', () => {
     };
     await expect(respond()).rejects.toThrow('has committed only 5 entries');
   });
+});
+
+test.each([
+  [[], 4],
+  [['http://self:2379'], 3],
+])('a restored member asks etcd whether it has run before (client URLs %j)', async (urls, last) => {
+  // Like a restore, this leaves a snapshot of the bootstrap entries.
+  const subject = await started({ flags: { 'snapshot-count': '1' } });
+  await subject.forMs(200);
+  const members = subject.member.membership.list().map((one) => ({ ...one, clientUrls: urls }));
+  subject.http = (_, path) => (path === '/members' ? jsonFromMembers(members) : undefined);
+  await subject.restart();
+  await subject.deliver(A, 'MsgApp', append(2, [3, 1], [EMPTY]));
+  expect(subject.stored.lastIndex).toBe(last);
 });

@@ -71,6 +71,22 @@ describe('a leader', () => {
     expect([renewal.state, subject.stored.lastIndex]).toEqual(['done', 5]);
   });
 
+  test('does not count itself as confirmed by its successor', async () => {
+    const subject = await leader();
+    const confirmation = subject.member.confirmLeadership();
+    const sent = await subject.deliver(B, 'MsgApp', append(3, [4, 2], [EMPTY], 5));
+    const { entries } = only(sent, 'MsgReadIndex', B)[0]!;
+    subject.post(B, 'MsgReadIndexResp', { term: 3, index: 5, entries });
+    expect(await subject.result(confirmation)).toBe(false);
+  });
+
+  test('keeps no deadline of an earlier term', async () => {
+    const subject = await withLease();
+    await subject.deliver(B, 'MsgAppResp', { term: 3 }, 2_500);
+    const { timekeeper } = (await elect(subject)).member;
+    await expect(subject.result(timekeeper.timeLeft(ID, false))).rejects.toThrow('leader changed');
+  });
+
   test('keeps renewing without a wait while renewals are frequent', async () => {
     const subject = await withLease();
     subject.following.add(A);

@@ -185,4 +185,12 @@ test('a heartbeat that proves a loss limits votes and campaigns too', () => {
   sync(replica);
   expect(campaignsIn(tick(replica, 100))).toEqual([]);
   expect([votesFor(replica, 5, 2), votesFor(replica, 6, 2)]).toEqual([false, true]);
+  const { term } = replica.status;
+  tell(replica, A, 'MsgHeartbeat', { term, commit: 8 });
+  expect([votesFor(replica, 7, term), votesFor(replica, 8, term)]).toEqual([false, true]);
+});
+
+test("an acknowledgement to an earlier term's leader proves no loss", () => {
+  const acknowledged = { index: 5, term: 1 };
+  expect(report(starting(), A, { term: 1, acknowledged }).diskCheck.provesLostEntries).toBe(false);
 });

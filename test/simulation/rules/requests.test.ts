@@ -221,3 +221,38 @@ describe('extensions', () => {
     expect(only(subject.sent, 'MsgReadIndexResp')).toEqual([]);
   });
 });
+
+test('a response serves no read that began after its request', async () => {
+  const subject = await follower();
+  const first = track(subject.member.linearizableRead());
+  const { entries } = await subject.next('MsgReadIndex');
+  const second = track(subject.member.linearizableRead());
+  await heartbeats(subject, A, 2, 3);
+  expect(only(subject.sent, 'MsgReadIndex').length).toBeGreaterThan(1);
+  await subject.deliver(A, 'MsgReadIndexResp', { term: 2, index: 4, entries });
+  expect([first.state, second.state]).toEqual(['done', 'pending']);
+});
+
+describe('a read on the only voter waits for', () => {
+  test('the first commit of its term', async () => {
+    const subject = await started({ members: 1 });
+    await subject.result(subject.member.propose(putRequest('x')));
+    subject.powerOff();
+    await subject.open();
+    subject.disk.delaySyncs(50);
+    await subject.forMs(5_000, () => subject.member.isLeader);
+    await subject.result(subject.member.linearizableRead());
+    expect(subject.member.store.revision).toBe(2);
+  });
+
+  test('the committed entries', async () => {
+    const subject = await started({ members: 1 });
+    await subject.result(subject.member.propose(putRequest('x')));
+    subject.member.state.applyEntries = () => new Promise(() => {});
+    track(subject.member.propose(putRequest('x')));
+    await subject.forMs();
+    const read = track(subject.member.linearizableRead());
+    await subject.forMs();
+    expect(read.state).toBe('pending');
+  });
+});
