@@ -257,6 +257,7 @@ const ENTRIES = new Map([
   ['test/simulation/page/viewer/program.ts', 'test/simulation/page/page.ts, by path'],
   ['test/simulation/mutants/run.ts', 'npm run sim:mutants'],
   ['test/simulation/mutants/child.ts', 'test/simulation/mutants/run.ts, by URL'],
+  ['test/simulation/mutants/preload.ts', 'test/simulation/mutants/test-file.ts, by URL'],
   ['images/build.ts', 'npm run image'],
   ['images/release/run.ts', 'npm run release'],
   ['infra/kit/main.ts', 'npm run kit'],

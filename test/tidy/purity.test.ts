@@ -221,6 +221,16 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it is the command that a person starts',
   },
   {
+    path: 'test/simulation/mutants/test-file.ts',
+    may: ['environment'],
+    because: 'it passes the name of a mutant to the processes that run tests',
+  },
+  {
+    path: 'test/simulation/mutants/preload.ts',
+    may: ['environment'],
+    because: 'it reads the name of the mutant to install',
+  },
+  {
     path: 'test/simulation/mutants/run.ts',
     may: ['clock', 'output'],
     because: 'it is the command that looks for deliberate bugs, and tells how far it is',

@@ -21,7 +21,7 @@ export const isDamage = (error: unknown): boolean =>
 export function remedy({ dataCheck, dataDir }: ServerConfig, hasPeers: boolean): string {
   const salvage = `\`binnacle util salvage ${shellWord(dataDir)} --output salvaged.db\``;
   if (!hasPeers)
-    return `No other member has a copy. Stop the member and run ${salvage}, which saves the readable keys and lists the lost ones. Then restore that file, or the newest backup or archive point (\`binnacle backup list\` shows them)`;
+    return `No other member has a copy, so copy the data directory before you restore over it. Restore the newest backup or archive point (\`binnacle backup list\` shows them), or stop the member and run ${salvage}, which saves the readable keys and lists the lost ones`;
   const rebuild = dataCheck
     ? 'It is rebuilt as soon as another member provides an intact copy, so start any member that is down'
     : 'Start all members with --data-check to rebuild it automatically';
