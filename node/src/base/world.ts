@@ -84,6 +84,10 @@ export interface Disk {
   removeDirectory(path: string): Promise<void>;
   /** Free space on the file system that holds `path`. Not implemented by disks without a limit. */
   availableBytes?(path: string): Promise<number>;
+  /** False for a symbolic link to a mount point. Not implemented by disks without mounts. */
+  isMountPoint?(path: string): boolean;
+  /** Where a symbolic link leads. Not implemented by disks without links. */
+  linkTarget?(path: string): Promise<string | undefined>;
   /** A created or renamed file survives a power failure only after its directory is synced. */
   syncDirectory(path: string): Promise<void>;
   /**

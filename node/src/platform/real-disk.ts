@@ -20,6 +20,8 @@ const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
+const MOUNTS = '/proc/self/mountinfo';
+
 /** Errors from a parent directory that this process is not allowed to open or sync. */
 const FOREIGN: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'EINVAL']);
 
@@ -88,6 +90,21 @@ export class RealDisk implements Disk {
   async availableBytes(path: string): Promise<number> {
     const { blocks, bavail, bsize } = await fs.promises.statfs(path);
     return blocks === 0 ? Infinity : bavail * bsize; // some file systems report no size
+  }
+
+  isMountPoint(directory: string): boolean {
+    if (!fs.existsSync(directory) || fs.lstatSync(directory).isSymbolicLink()) return false;
+    const path = fs.realpathSync(directory);
+    if (fs.lstatSync(path).dev !== fs.lstatSync(dirname(path)).dev) return true;
+    // A bind mount has the same device as its parent. Linux lists all mounts, with the path in the
+    // fifth field.
+    const mounts = fs.existsSync(MOUNTS) ? fs.readFileSync(MOUNTS, 'utf8') : '';
+    return mounts.split('\n').some((line) => line.split(' ')[4] === path);
+  }
+
+  async linkTarget(path: string): Promise<string | undefined> {
+    const isLink = (await fs.promises.lstat(path)).isSymbolicLink();
+    return isLink ? fs.promises.realpath(path) : undefined;
   }
 
   async lock(path: string, database?: string): Promise<{ release(): Promise<void> }> {

@@ -5,6 +5,7 @@ import {
   formatId,
   parseId,
   type ClusterId,
+  type Disk,
   type Logger,
   type MemberId,
   type World,
@@ -58,6 +59,7 @@ export type Data = Extract<DiskState, { kind: 'data' }>;
 export class Volume {
   private readonly config: ServerConfig;
   private readonly world: World;
+  private readonly disk: Disk;
   private readonly logger: Logger;
   private readonly leftPath: string;
   private readonly recordedPath: string;
@@ -66,8 +68,9 @@ export class Volume {
   constructor(config: ServerConfig, world: World, logger: Logger) {
     this.config = config;
     this.world = world;
+    this.disk = world.disk;
     this.logger = logger;
-    const { directory } = siblingPaths(config.dataDir);
+    const { directory } = siblingPaths(this.disk, config.dataDir);
     this.leftPath = join(directory, 'left');
     this.recordedPath = join(directory, 'recorded');
     this.ownerPath = join(directory, 'owner');
@@ -78,7 +81,7 @@ export class Volume {
    * @throws Error if the disk is unreadable or the WAL is corrupt
    */
   async inspect(): Promise<DiskState> {
-    const { disk } = this.world;
+    const { disk } = this;
     const { dataDir } = this.config;
     await finishRestore({ world: this.world, logger: this.logger, dataDir });
     const paths = dataPaths(this.config);
@@ -92,7 +95,8 @@ export class Volume {
         memberId: nodeId,
         clusterId,
         generation,
-        hasLeft: (await readIfExists(this.leftPath)) === markOfLeaving(nodeId, generation),
+        hasLeft:
+          (await readIfExists(this.disk, this.leftPath)) === markOfLeaving(nodeId, generation),
         staged: await this.staged(),
       };
     }
@@ -105,18 +109,18 @@ export class Volume {
    * copy.
    */
   async isBlank(): Promise<boolean> {
-    const names = await this.world.disk.list(siblingPaths(this.config.dataDir).directory);
+    const names = await this.disk.list(siblingPaths(this.disk, this.config.dataDir).directory);
     return names.every((name) => name === 'lost+found');
   }
 
   /** Commits the staged restore. The next `inspect` moves it into place. */
   async commitRestore({ generation, clusterId }: DataMark): Promise<void> {
-    await commitStaged(this.config.dataDir, generation, formatId(clusterId));
+    await commitStaged(this.disk, this.config.dataDir, generation, formatId(clusterId));
   }
 
   /** The restore that is staged next to the data, if any. */
   async staged(): Promise<DataMark | undefined> {
-    const staged = await stagedRestore(this.config.dataDir);
+    const staged = await stagedRestore(this.disk, this.config.dataDir);
     const clusterId = parseId(staged?.clusterId ?? '');
     return staged === undefined || clusterId === undefined
       ? undefined
@@ -125,23 +129,27 @@ export class Volume {
 
   /** @throws Error if the restore was already committed */
   dropStaged(): Promise<void> {
-    return dropStaged(this.config.dataDir);
+    return dropStaged(this.disk, this.config.dataDir);
   }
 
   /** Defaults to 1 if the volume has no marker, as with imported data. */
   generation(): Promise<number> {
-    return readGeneration(this.config.dataDir);
+    return readGeneration(this.disk, this.config.dataDir);
   }
 
   /** Durable once it resolves. Call it before creating data of that generation. */
   async setGeneration(generation: number): Promise<void> {
-    await this.world.disk.makeDirectory(siblingPaths(this.config.dataDir).directory);
-    await writeGeneration(this.config.dataDir, generation);
+    await this.disk.makeDirectory(siblingPaths(this.disk, this.config.dataDir).directory);
+    await writeGeneration(this.disk, this.config.dataDir, generation);
   }
 
   /** Records that the member left. It must rejoin unless the data moves to another generation. */
   async markLeft(memberId: MemberId): Promise<void> {
-    await writeAtomically(this.leftPath, markOfLeaving(memberId, await this.generation()));
+    await writeAtomically(
+      this.disk,
+      this.leftPath,
+      markOfLeaving(memberId, await this.generation()),
+    );
   }
 
   /**
@@ -157,18 +165,18 @@ export class Volume {
 
   /** Call this before a member of the cluster writes its first file. */
   async markOwner(clusterId: ClusterId, owner: string): Promise<void> {
-    await writeAtomically(this.ownerPath, `${formatId(clusterId)} ${owner}\n`);
+    await writeAtomically(this.disk, this.ownerPath, `${formatId(clusterId)} ${owner}\n`);
   }
 
   /** The owner that `markOwner` recorded for this cluster, if any. */
   async owner(clusterId: ClusterId): Promise<string | undefined> {
-    const [id, owner] = ((await readIfExists(this.ownerPath)) ?? '').trim().split(' ');
+    const [id, owner] = ((await readIfExists(this.disk, this.ownerPath)) ?? '').trim().split(' ');
     return id === formatId(clusterId) ? owner : undefined;
   }
 
   /** Whether `markRecorded` was called for this data. */
   async isRecorded(data: DataMark): Promise<boolean> {
-    return (await readIfExists(this.recordedPath)) === markOfData(data);
+    return (await readIfExists(this.disk, this.recordedPath)) === markOfData(data);
   }
 
   /**
@@ -176,7 +184,8 @@ export class Volume {
    * ConfigMap is unreadable.
    */
   async markRecorded(data: DataMark): Promise<void> {
-    if (!(await this.isRecorded(data))) await writeAtomically(this.recordedPath, markOfData(data));
+    if (!(await this.isRecorded(data)))
+      await writeAtomically(this.disk, this.recordedPath, markOfData(data));
   }
 
   /**
@@ -188,8 +197,8 @@ export class Volume {
     const { disk, clock } = this.world;
     const { dataDir } = this.config;
     if (!(await disk.exists(dataDir))) return undefined;
-    const { directory, oldPrefix } = siblingPaths(dataDir);
-    const older = await oldDirectories(dataDir);
+    const { directory, oldPrefix } = siblingPaths(this.disk, dataDir);
+    const older = await oldDirectories(this.disk, dataDir);
     const isKept = await this.isWorthKeeping(older.length > 0);
     const stamp = new Date(clock.wallMs()).toISOString().replaceAll(':', '-');
     const aside = `${oldPrefix}${stamp}`;
@@ -228,16 +237,16 @@ export class Volume {
   /** The member and cluster IDs from the WAL. */
   private async identity(): Promise<Metadata> {
     const { walDir } = dataPaths(this.config);
-    return decode(Metadata, await readMetadata(this.world.disk, walDir, this.logger));
+    return decode(Metadata, await readMetadata(this.disk, walDir, this.logger));
   }
 
   async hasOldData(): Promise<boolean> {
-    return (await oldDirectories(this.config.dataDir)).length > 0;
+    return (await oldDirectories(this.disk, this.config.dataDir)).length > 0;
   }
 
   /** Deletes all but the newest renamed data directory. */
   async dropOld(): Promise<void> {
-    await removeOldData(this.config.dataDir);
+    await removeOldData(this.disk, this.config.dataDir);
   }
 }
 

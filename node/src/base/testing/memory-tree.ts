@@ -193,7 +193,8 @@ export class MemoryTree {
   crash(chance: () => number): MemoryTree {
     const kept = new Map<MemoryDirectory, number>();
     chooseKept(this.root, chance, kept);
-    keepMoved(kept);
+    do keepMoved(kept);
+    while (keepSingleParents(kept));
     return new MemoryTree(crashDirectory(this.root, chance, kept, new Map()));
   }
 
@@ -260,6 +261,26 @@ function keepMoved(kept: Map<MemoryDirectory, number>): void {
       kept.set(change.movedTo.directory, Math.max(have, place + 1));
     }
   }
+}
+
+/**
+ * A moved file may survive under both names, but a directory has only one parent. Returns whether
+ * more changes had to be kept.
+ */
+function keepSingleParents(kept: Map<MemoryDirectory, number>): boolean {
+  let hasGrown = false;
+  for (const [directory, count] of kept) {
+    const place = directory.pending.findLastIndex((change) => {
+      if (change.kind !== 'remove' || change.movedTo === undefined) return false;
+      const { directory: target, change: arrival } = change.movedTo;
+      const isDirectory = arrival.kind === 'set' && arrival.node instanceof MemoryDirectory;
+      return isDirectory && target.pending.indexOf(arrival) < (kept.get(target) ?? 0);
+    });
+    if (place < count) continue;
+    kept.set(directory, place + 1);
+    hasGrown = true;
+  }
+  return hasGrown;
 }
 
 function crashDirectory(

@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, isEtcdError, messageOf } from '../../base/index.ts';
+import { RealDisk } from '../../platform/real-disk.ts';
 import { commitStaged } from '../../server/index.ts';
 import { openClient } from '../../cluster-access/access.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
@@ -236,7 +237,8 @@ async function commitOne(
       if (generationNow === 0 && dataDir !== undefined) {
         // The member is down, but its disk is local: commit there, and it switches on its next
         // start.
-        if (await commitStaged(dataDir, staged.generation, staged.clusterId)) return;
+        if (await commitStaged(new RealDisk(), dataDir, staged.generation, staged.clusterId))
+          return;
       }
       if (Date.now() > deadline) throw error;
       await sleep(COMMIT_PAUSE_MS);

@@ -7,6 +7,7 @@ import {
   whileLocked,
   type DiskSurvey,
 } from '../../server/index.ts';
+import { RealDisk } from '../../platform/real-disk.ts';
 import { pathsOf, type Tool } from '../offline/world.ts';
 import { planRecovery, type RecoveryPlan } from './plan.ts';
 
@@ -37,7 +38,7 @@ export async function planForDisks(
   force: boolean,
 ): Promise<DiskPlan> {
   const plan = planRecovery(disks, force);
-  for (const other of plan.others) await assertMovable(other.dataDir);
+  for (const other of plan.others) await assertMovable(new RealDisk(), other.dataDir);
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-');
   const renames = plan.others.map(({ dataDir }) => ({
     from: dataDir,

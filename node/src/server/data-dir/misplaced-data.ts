@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { codeOf, type Disk, type Logger } from '../../base/index.ts';
-import { syncDirectory } from '../../platform/real-disk.ts';
+import { RealDisk, syncDirectory } from '../../platform/real-disk.ts';
 import { ConfigError, dataPaths } from '../../server-flags/index.ts';
 import { readIfExists, writeAtomically } from '../restore/siblings.ts';
 
@@ -15,7 +15,7 @@ import { readIfExists, writeAtomically } from '../restore/siblings.ts';
 const RESTORED_AS = 'restored-as';
 
 export function markRestoredAs(dataDir: string, name: string): Promise<void> {
-  return writeAtomically(join(dataDir, 'member', RESTORED_AS), name);
+  return writeAtomically(new RealDisk(), join(dataDir, 'member', RESTORED_AS), name);
 }
 
 /** If this member was restored into DIR and first starts on DIR/NAME, moves its data there. */
@@ -29,7 +29,8 @@ export async function claimRestoredData(
   const to = join(given, 'member');
   if (basename(given) !== name || existsSync(to) || existsSync(join(from, 'lock'))) return;
   // The parent directory may be another user's.
-  if ((await readIfExists(join(from, RESTORED_AS)).catch(() => undefined)) !== name) return;
+  if ((await readIfExists(new RealDisk(), join(from, RESTORED_AS)).catch(() => undefined)) !== name)
+    return;
   await mkdir(given, { recursive: true, mode: 0o700 });
   try {
     await rename(from, to);

@@ -53,7 +53,7 @@ export function restoreEndpoints(deps: RestoreDeps): Endpoint[] {
     clock: member.world.clock,
     logger: member.logger,
     writes: member.proposer,
-    dropStaged: () => dropStaged(member.config.dataDir),
+    dropStaged: () => dropStaged(member.world.disk, member.config.dataDir),
   });
   const failure = (error: unknown): EndpointResponse => {
     member.logger.warn('rejected a restore request', { error: String(error) });
@@ -72,7 +72,7 @@ export function restoreEndpoints(deps: RestoreDeps): Endpoint[] {
 async function survey({ member, boot }: RestoreDeps): Promise<unknown> {
   const { commitIndex, appliedIndex } = member.raft();
   const { membership, store, config } = member;
-  const staged = await stagedRestore(config.dataDir);
+  const staged = await stagedRestore(member.world.disk, config.dataDir);
   return {
     memberId: formatId(member.localId),
     clusterId: formatId(membership.clusterId),
@@ -92,7 +92,7 @@ async function survey({ member, boot }: RestoreDeps): Promise<unknown> {
       isLearner,
     })),
     isLearner: membership.isLocalLearner,
-    generation: await readGeneration(config.dataDir),
+    generation: await readGeneration(member.world.disk, config.dataDir),
     staged: staged?.generation ?? null,
   };
 }
@@ -124,7 +124,7 @@ async function serveRestore(
     throw new HttpError(405, 'method not allowed; use POST');
   }
   if (request.method === 'DELETE') {
-    await dropStaged(member.config.dataDir);
+    await dropStaged(member.world.disk, member.config.dataDir);
     return {};
   }
   if (request.method !== 'PUT') throw new HttpError(405, 'method not allowed; use PUT or DELETE');
@@ -150,7 +150,7 @@ async function stage(
       'a member that uses --wal-dir cannot be restored in place; restore it offline with binnacle util snapshot restore',
     );
   }
-  const current = await readGeneration(config.dataDir);
+  const current = await readGeneration(member.world.disk, config.dataDir);
   if (generation <= current) {
     throw new HttpError(409, `generation ${generation} is not newer than ${current}`);
   }
@@ -204,7 +204,7 @@ async function commit(
   const clusterId = request.header('x-binnacle-restored-id') ?? '';
   const holder = request.header(HOLDER);
   if (restart === undefined) throw new HttpError(501, 'this process cannot restart itself');
-  const commitHere = () => commitStaged(config.dataDir, generation, clusterId);
+  const commitHere = () => commitStaged(member.world.disk, config.dataDir, generation, clusterId);
   if (typeof holder === 'string' && !hold.isHeldBy(holder))
     throw new HttpError(409, WRITES_RESUMED);
   const isCommitted = await (typeof holder === 'string'

@@ -21,6 +21,7 @@ import { readGeneration, removeOldData, siblingPaths } from './siblings.ts';
 import { commitStaged, dropStaged, finishRestore, stageRestore, stagedRestore } from './staging.ts';
 
 const tools = { world: realWorld(), logger: SILENT_LOGGER };
+const { disk } = tools.world;
 let directory = '';
 let dataDir = '';
 let snapshot: Buffer = Buffer.alloc(0);
@@ -74,13 +75,13 @@ test('nothing changes before the commit, and the next start after it has the res
   expect(staged).toMatchObject({ generation: 2, revision: 1_004, state: 'staged' });
   expect(await finish()).toBeUndefined();
   expect(hasOldData()).toBe(true);
-  expect(await commitStaged(dataDir, 3, staged.clusterId)).toBe(false);
-  expect(await commitStaged(dataDir, 2, 'another restore')).toBe(false);
-  expect(await commitStaged(dataDir, 2, staged.clusterId)).toBe(true);
+  expect(await commitStaged(disk, dataDir, 3, staged.clusterId)).toBe(false);
+  expect(await commitStaged(disk, dataDir, 2, 'another restore')).toBe(false);
+  expect(await commitStaged(disk, dataDir, 2, staged.clusterId)).toBe(true);
   expect(await finish()).toMatchObject({ generation: 2, clusterId: staged.clusterId });
   expect(hasOldData()).toBe(false);
-  expect(await readGeneration(dataDir)).toBe(2);
-  expect(await stagedRestore(dataDir)).toBeUndefined();
+  expect(await readGeneration(disk, dataDir)).toBe(2);
+  expect(await stagedRestore(disk, dataDir)).toBeUndefined();
   const names = readdirSync(directory).sort();
   expect(names).toEqual(['data', 'generation', expect.stringMatching(/^old-2/)]);
   const old = readdirSync(join(directory, names[2] ?? '', 'member'));
@@ -93,7 +94,6 @@ test('nothing changes before the commit, and the next start after it has the res
 
 test('a restore is not staged if it would leave no space for the member’s log', async () => {
   const availableBytes = () => Promise.resolve(snapshot.length * 1.5);
-  const { disk } = tools.world;
   disk.availableBytes = availableBytes;
   try {
     await expect(stage()).rejects.toMatchObject({ code: 'ENOSPC' });
@@ -119,17 +119,20 @@ test('both members of a restored cluster agree on it', async () => {
 
 test('a crash between the two renames, or before the generation is written, is repaired', async () => {
   const staged = await stage();
-  await commitStaged(dataDir, 2, staged.clusterId);
+  await commitStaged(disk, dataDir, 2, staged.clusterId);
   // Simulate a crash after the first rename.
-  const { oldPrefix } = siblingPaths(dataDir);
+  const { oldPrefix } = siblingPaths(disk, dataDir);
   renameSync(dataDir, `${oldPrefix}${staged.stagedAt}`);
   expect(await finish()).toMatchObject({ generation: 2 });
   expect(readdirSync(join(dataDir, 'member')).sort()).toEqual(['snap', 'wal']);
   // Simulate a crash after the second rename.
-  rmSync(siblingPaths(dataDir).generation);
-  writeFileSync(siblingPaths(dataDir).marker, JSON.stringify({ ...staged, state: 'committed' }));
+  rmSync(siblingPaths(disk, dataDir).generation);
+  writeFileSync(
+    siblingPaths(disk, dataDir).marker,
+    JSON.stringify({ ...staged, state: 'committed' }),
+  );
   expect(await finish()).toMatchObject({ generation: 2 });
-  expect(await readGeneration(dataDir)).toBe(2);
+  expect(await readGeneration(disk, dataDir)).toBe(2);
   expect(readdirSync(join(dataDir, 'member')).sort()).toEqual(['snap', 'wal']);
 });
 
@@ -154,13 +157,13 @@ test('a data directory that cannot be renamed is rejected before anything change
   await expect(stage()).rejects.toThrow('is a symbolic link');
   expect(readdirSync(directory).sort()).toEqual(['data', 'elsewhere']);
   // A mount point on every system.
-  await expect(assertMovable('/dev')).rejects.toThrow('start it with --data-dir /dev/data');
+  await expect(assertMovable(disk, '/dev')).rejects.toThrow('start it with --data-dir /dev/data');
 });
 
 test('dropping keeps unrelated files next to the data', async () => {
   mkdirSync(join(directory, 'staged-for-later'));
   await stage();
-  await dropStaged(dataDir);
+  await dropStaged(disk, dataDir);
   expect(readdirSync(directory).sort()).toEqual(['data', 'staged-for-later']);
 });
 
@@ -168,27 +171,27 @@ test('staging again replaces the staged restore; dropping removes it; a commit i
   await stage(snapshot, 'm1', 2);
   await stage(snapshot, 'm1', 3);
   expect(readdirSync(directory).sort()).toEqual(['data', 'staged-3', 'staged.json']);
-  await dropStaged(dataDir);
+  await dropStaged(disk, dataDir);
   expect(readdirSync(directory)).toEqual(['data']);
   const { clusterId } = await stage(snapshot, 'm1', 4);
-  await commitStaged(dataDir, 4, clusterId);
-  await expect(dropStaged(dataDir)).rejects.toThrow('cannot be canceled');
+  await commitStaged(disk, dataDir, 4, clusterId);
+  await expect(dropStaged(disk, dataDir)).rejects.toThrow('cannot be canceled');
   await expect(stage(snapshot, 'm1', 5)).rejects.toThrow('cannot be canceled');
 });
 
 test('only the newest old data is kept, separately for members that share a directory', async () => {
   for (const name of ['2026-01-02', '2026-01-01', '2026-01-03', 'photos', 'z'])
     mkdirSync(join(directory, `old-${name}`));
-  await removeOldData(dataDir);
+  await removeOldData(disk, dataDir);
   expect(readdirSync(directory).sort()).toEqual(['data', 'old-2026-01-03', 'old-photos', 'old-z']);
-  expect(siblingPaths('/x/members/m1')).toMatchObject({
+  expect(siblingPaths(disk, '/x/members/m1')).toMatchObject({
     generation: '/x/members/m1.generation',
     oldPrefix: '/x/members/m1.old-',
   });
 });
 
 test('the siblings of /data are found', async () => {
-  const { stagedPrefix } = siblingPaths('/data');
+  const { stagedPrefix } = siblingPaths(disk, '/data');
   // Listed names are joined to their directory.
   expect(stagedPrefix).toBe(join(dirname(stagedPrefix), basename(stagedPrefix)));
 });

@@ -1,10 +1,8 @@
 // In-place restore: a complete data directory is staged next to the current one while the member
 // keeps serving. Once committed, it replaces the current one at the next start. The commit is a
 // single small file, so a crash leaves either the old data or the new, never a mixture.
-import { rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { formatId, createFreeSpaceCheck } from '../../base/index.ts';
-import { syncDirectory } from '../../platform/real-disk.ts';
+import { formatId, createFreeSpaceCheck, ifMissing, type Disk } from '../../base/index.ts';
 import { plannedCluster } from '../data-dir/bootstrap-plan.ts';
 import { dataPaths } from '../../server-flags/index.ts';
 import { assertMovable } from './movable.ts';
@@ -60,8 +58,9 @@ export async function stageRestore(
   content: AsyncIterable<Uint8Array>,
   request: StageRequest,
 ): Promise<StagedRestore> {
-  const siblings = siblingPaths(dataDir);
-  if (!siblings.isInside) await assertMovable(dataDir);
+  const { disk } = tools.world;
+  const siblings = siblingPaths(disk, dataDir);
+  if (!siblings.isInside) await assertMovable(disk, dataDir);
   const cluster = plannedCluster(
     {
       name: request.name,
@@ -70,19 +69,19 @@ export async function stageRestore(
     },
     request.members,
   );
-  await dropStaged(dataDir);
-  await removeOldData(dataDir);
-  const assertRoom = await createFreeSpaceCheck(tools.world.disk, siblings.directory);
+  await dropStaged(disk, dataDir);
+  await removeOldData(disk, dataDir);
+  const assertRoom = await createFreeSpaceCheck(disk, siblings.directory);
   await assertRoom(request.bytes);
-  const directory = stagedDirectory(dataDir, request.generation);
+  const directory = stagedDirectory(disk, dataDir, request.generation);
   const paths = dataPaths({ dataDir: directory, walDir: '' });
   try {
-    await tools.world.disk.makeDirectory(paths.snapDir);
+    await disk.makeDirectory(paths.snapDir);
     const { sha256 } = request;
     const { databaseBytes } = await placeSnapshot(tools.world, content, paths.database, sha256);
     const revision = await writeRestoredMember(tools, paths, cluster, request.revisionBump);
-    await tools.world.disk.syncDirectory(paths.snapDir);
-    await syncDirectory(dirname(directory));
+    await disk.syncDirectory(paths.snapDir);
+    await disk.syncDirectory(dirname(directory));
     const staged: StagedRestore = {
       generation: request.generation,
       clusterId: formatId(cluster.clusterId),
@@ -92,10 +91,10 @@ export async function stageRestore(
       state: 'staged',
       stagedAt: new Date(tools.world.clock.wallMs()).toISOString().replaceAll(':', '-'),
     };
-    await writeMarker(dataDir, staged);
+    await writeMarker(disk, dataDir, staged);
     return staged;
   } catch (error) {
-    await rm(directory, { recursive: true, force: true });
+    await disk.removeDirectory(directory);
     throw error;
   }
 }
@@ -106,21 +105,22 @@ function urlsOf(members: string, name: string): string[] {
 }
 
 /** Returns the restore staged for this data directory, if any. */
-export async function stagedRestore(dataDir: string): Promise<StagedRestore | undefined> {
-  const text = await readIfExists(siblingPaths(dataDir).marker);
+export async function stagedRestore(
+  disk: Disk,
+  dataDir: string,
+): Promise<StagedRestore | undefined> {
+  const text = await readIfExists(disk, siblingPaths(disk, dataDir).marker);
   // Written atomically by writeMarker.
   return text === undefined ? undefined : (JSON.parse(text) as StagedRestore);
 }
 
 /** Discards the staged restore. Fails if it is already committed. */
-export async function dropStaged(dataDir: string): Promise<void> {
-  const staged = await stagedRestore(dataDir);
+export async function dropStaged(disk: Disk, dataDir: string): Promise<void> {
+  const staged = await stagedRestore(disk, dataDir);
   if (staged?.state === 'committed')
     throw new Error('the restore is already committed and cannot be canceled');
-  await rm(siblingPaths(dataDir).marker, { force: true });
-  for (const path of await stagedDirectories(dataDir)) {
-    await rm(path, { recursive: true, force: true });
-  }
+  if (staged !== undefined) await disk.remove(siblingPaths(disk, dataDir).marker).catch(ifMissing);
+  await removeStagedData(disk, dataDir, await stagedDirectories(disk, dataDir));
 }
 
 /**
@@ -130,13 +130,15 @@ export async function dropStaged(dataDir: string): Promise<void> {
  * generation
  */
 export async function commitStaged(
+  disk: Disk,
   dataDir: string,
   generation: number,
   clusterId: string,
 ): Promise<boolean> {
-  const staged = await stagedRestore(dataDir);
+  const staged = await stagedRestore(disk, dataDir);
   if (staged?.generation !== generation || staged.clusterId !== clusterId) return false;
-  if (staged.state !== 'committed') await writeMarker(dataDir, { ...staged, state: 'committed' });
+  if (staged.state !== 'committed')
+    await writeMarker(disk, dataDir, { ...staged, state: 'committed' });
   return true;
 }
 
@@ -149,30 +151,33 @@ export async function finishRestore({
   logger,
   dataDir,
 }: RestoreWorld & { readonly dataDir: string }): Promise<StagedRestore | undefined> {
-  const staged = await stagedRestore(dataDir);
-  if (staged === undefined) await removeUnfinished(dataDir);
+  const { disk } = world;
+  const staged = await stagedRestore(disk, dataDir);
+  if (staged === undefined) await removeUnfinished(disk, dataDir);
   if (staged?.state !== 'committed') return undefined;
-  const { directory, marker, oldPrefix, isInside } = siblingPaths(dataDir);
-  const stagedDir = stagedDirectory(dataDir, staged.generation);
+  const { directory, marker, oldPrefix, isInside } = siblingPaths(disk, dataDir);
+  const stagedDir = stagedDirectory(disk, dataDir, staged.generation);
   const aside = `${oldPrefix}${staged.stagedAt}`;
   // A mount point cannot be renamed, so its member directory is swapped instead.
   const swapped = (path: string): string => (isInside ? memberDirOf(path) : path);
-  if (await world.disk.exists(swapped(stagedDir))) {
-    if (await world.disk.exists(swapped(dataDir))) {
+  if (await disk.exists(swapped(stagedDir))) {
+    // The process that committed the restore may have been killed before the marker was durable.
+    await disk.syncDirectory(directory);
+    if (await disk.exists(swapped(dataDir))) {
       // Take the lock to make sure that nothing else is using the old data.
-      await world.disk.makeDirectory(memberDirOf(dataDir));
-      const lock = await world.disk.lock(`${memberDirOf(dataDir)}/lock`);
-      if (isInside) await world.disk.makeDirectory(aside);
-      await rename(swapped(dataDir), swapped(aside));
+      await disk.makeDirectory(memberDirOf(dataDir));
+      const lock = await disk.lock(`${memberDirOf(dataDir)}/lock`);
+      if (isInside) await disk.makeDirectory(aside);
+      await disk.rename(swapped(dataDir), swapped(aside));
       await lock.release();
     }
-    await rename(swapped(stagedDir), swapped(dataDir));
-    await syncDirectory(directory);
+    await disk.rename(swapped(stagedDir), swapped(dataDir));
+    await disk.syncDirectory(directory);
   }
-  await rm(stagedDir, { recursive: true, force: true });
-  await writeGeneration(dataDir, staged.generation);
-  await rm(marker, { force: true });
-  await syncDirectory(directory);
+  await disk.removeDirectory(stagedDir);
+  await writeGeneration(disk, dataDir, staged.generation);
+  await disk.remove(marker);
+  await disk.syncDirectory(directory);
   logger.warn('switched to the restored data; the previous data directory was renamed and kept', {
     generation: staged.generation,
     'cluster-id': staged.clusterId,
@@ -187,18 +192,26 @@ export async function finishRestore({
  * Removes a partial staging directory. The previous process may have exited because the disk was
  * full, so the space is needed.
  */
-async function removeUnfinished(dataDir: string): Promise<void> {
+async function removeUnfinished(disk: Disk, dataDir: string): Promise<void> {
   // If the parent directory is unreadable, nothing can have been staged in it.
-  const found = await stagedDirectories(dataDir).catch(() => []);
-  for (const path of found) await rm(path, { recursive: true, force: true });
+  const found = await stagedDirectories(disk, dataDir).catch(() => []);
+  await removeStagedData(disk, dataDir, found);
+}
+
+/** For data whose marker is gone. */
+async function removeStagedData(disk: Disk, dataDir: string, paths: string[]): Promise<void> {
+  if (paths.length === 0) return;
+  // If a power failure brought the marker back, the partly deleted data could still be committed.
+  await disk.syncDirectory(siblingPaths(disk, dataDir).directory);
+  for (const path of paths) await disk.removeDirectory(path);
 }
 
 const memberDirOf = (dataDir: string): string => dataPaths({ dataDir, walDir: '' }).memberDir;
 
-function stagedDirectory(dataDir: string, generation: number): string {
-  return `${siblingPaths(dataDir).stagedPrefix}${generation}`;
+function stagedDirectory(disk: Disk, dataDir: string, generation: number): string {
+  return `${siblingPaths(disk, dataDir).stagedPrefix}${generation}`;
 }
 
-function writeMarker(dataDir: string, staged: StagedRestore): Promise<void> {
-  return writeAtomically(siblingPaths(dataDir).marker, `${JSON.stringify(staged)}\n`);
+function writeMarker(disk: Disk, dataDir: string, staged: StagedRestore): Promise<void> {
+  return writeAtomically(disk, siblingPaths(disk, dataDir).marker, `${JSON.stringify(staged)}\n`);
 }

@@ -3,6 +3,7 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Member } from '../../../client/index.ts';
 import { readNodeRecord, type NodeFiles, type NodeRecord } from '../../../kubeadm/node-files.ts';
+import { RealDisk } from '../../../platform/real-disk.ts';
 import { writeAtomically } from '../../../server/restore/siblings.ts';
 
 export async function recordMembers(files: NodeFiles, members: readonly Member[], ownId: bigint) {
@@ -31,5 +32,5 @@ const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch((
 async function update(path: string, text: string): Promise<void> {
   if ((await textOf(path)) === text) return;
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  await writeAtomically(path, text);
+  await writeAtomically(new RealDisk(), path, text);
 }
