@@ -113,6 +113,10 @@ export class PeerTransport implements DirectTransport {
     return this.channels.get(id)?.activeSinceMs ?? 0;
   }
 
+  hasChannel(id: MemberId): boolean {
+    return this.channels.has(id);
+  }
+
   canSend(id: MemberId): boolean {
     return this.channels.get(id)?.canSend === true;
   }

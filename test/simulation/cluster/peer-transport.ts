@@ -85,6 +85,10 @@ export class SimTransport implements DirectTransport {
     );
   }
 
+  hasChannel(id: MemberId): boolean {
+    return this.peers.has(id) || this.remotes.has(id);
+  }
+
   lacksRouter(): boolean {
     return false;
   }

@@ -16,6 +16,8 @@ export interface DirectTransport {
   addPeer(id: MemberId, urls: readonly string[]): void;
   updatePeer(id: MemberId, urls: readonly string[]): void;
   removePeer(id: MemberId): void;
+  /** True for peers, and for members that have introduced themselves with their URLs. */
+  hasChannel(id: MemberId): boolean;
   activeSince(id: MemberId): number;
   canSend(id: MemberId): boolean;
   /** Whether the peer is connected and is known to have no router. */

@@ -77,6 +77,14 @@ test.each([
   expect([...body]).toEqual([2, 1]);
 });
 
+test('a member sends link reports to a peer that is missing from its member list', async () => {
+  const [a, b] = (nodes = [newNode(1n), newNode(2n)] as const satisfies unknown[]);
+  for (const { port } of nodes) await port.listen();
+  a.router.addPeer(2n, [b.port.url]);
+  await eventually('the report arrives', () => a.router.hasRouter(2n));
+  expect(a.router.brokenLinks()).toEqual([]);
+});
+
 /** Member 2 of members 1 to 3, with nothing but the test for input. */
 function loneNode() {
   const node = newNode(2n);

@@ -66,7 +66,7 @@ export class Router {
 
   /** Takes the messages of one read from the connection with `from`. */
   receive(messages: readonly Message[], from: MemberId, lane: Lane): void {
-    const sender = this.map.neighbors.get(from);
+    const sender = this.map.neighbors.get(from) ?? this.introduced(from);
     const pulse = lane === 'stream' ? sender?.stream : sender?.post;
     // Appends and probes have their own connections, which prove nothing about the others.
     const type = messages[0]?.type ?? MessageType.MsgApp;
@@ -193,6 +193,14 @@ export class Router {
     this.map.neighbors.set(id, neighbor);
     if (this.timer === undefined) this.schedule(false);
     return neighbor;
+  }
+
+  /**
+   * After a restart with an older member list, a peer may be unknown here but remember this member's
+   * link reports. Without new ones, the peer would conclude that the link is broken.
+   */
+  private introduced(id: MemberId): Neighbor | undefined {
+    return this.direct.hasChannel(id) ? this.neighborOf(id) : undefined;
   }
 
   private receivePacket(packet: Message, sender: Neighbor): void {
