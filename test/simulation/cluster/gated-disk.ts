@@ -22,6 +22,7 @@ export function gatedDisk(disk: Disk, clock: ProcessClock): Disk {
     rename: (from, to) => gate(disk.rename(from, to)),
     remove: (path) => gate(disk.remove(path)),
     removeDirectory: (path) => gate(disk.removeDirectory(path)),
+    isMountPoint: (path) => disk.isMountPoint?.(path) === true,
     syncDirectory: (path) => gate(disk.syncDirectory(path)),
     lock: (path) => gate(disk.lock(path)),
   };

@@ -65,6 +65,7 @@ export class Host {
   isDamaged = false;
   /** It may serve a wrong value; see faults/silent-rot.ts. */
   isRotten = false;
+  beforeOpening: ProcessParts['beforeOpening'];
   onOpened: ProcessParts['onOpened'] | undefined;
   onQuarantined: (() => void) | undefined;
   onLogged: ((message: string) => void) | undefined;
@@ -115,6 +116,7 @@ export class Host {
       logger: this.logger(),
       isRotten: () => this.isRotten,
       isDamaged: () => this.isDamaged,
+      beforeOpening: this.beforeOpening,
       onOpened: (process, member) => {
         this.status = member.replica.status;
         this.onOpened?.(process, member);

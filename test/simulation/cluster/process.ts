@@ -82,6 +82,8 @@ export interface ProcessParts {
   isAnyRotten(): boolean;
   /** Whether a fault has given the member a reason to rebuild its database. */
   isDamaged(): boolean;
+  /** Runs first, as `finishRestore` does in cli/server-command.ts. */
+  readonly beforeOpening?: ((world: World) => Promise<unknown>) | undefined;
   onOpened(process: SimProcess, member: Member): void;
   /** Called once when the process exits, except through `end`. */
   onEnd(how: StopReason, reason: string): void;
@@ -122,6 +124,10 @@ export class SimProcess implements Endpoint {
     return this.opened?.member;
   }
 
+  get boot(): OpenedMember['boot'] | undefined {
+    return this.opened?.boot;
+  }
+
   get integrity(): BackgroundTasks['integrity'] {
     return this.duties?.integrity;
   }
@@ -151,6 +157,7 @@ export class SimProcess implements Endpoint {
       random: this.parts.random,
       disk: gatedDisk(this.mount.disk, clock),
     };
+    if (this.parts.beforeOpening !== undefined) await this.parts.beforeOpening(world);
     const asker = simAsker({ host, clock, network, directory });
     const calls = new PeerCalls(asker, 5_000 + 2 * config.electionTimeoutMs);
     const { largeDatabaseBytes, ...raftLimits } = this.parts.limits ?? {};

@@ -15,6 +15,7 @@ export interface MountParts {
   readonly queue: OperationQueue;
   /** Maps locked paths to their owners. */
   readonly locks: Map<string, MountedDisk>;
+  readonly mountPoints: ReadonlySet<string>;
   readonly write: (
     inode: MemoryInode,
     path: string,
@@ -80,6 +81,10 @@ export class MountedDisk implements Disk {
       else await this.remove(inner);
     }
     await this.run('remove', path, () => tree.remove(path));
+  }
+
+  isMountPoint(path: string): boolean {
+    return this.parts.mountPoints.has(path);
   }
 
   syncDirectory(path: string): Promise<void> {

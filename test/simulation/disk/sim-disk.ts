@@ -34,6 +34,7 @@ const FAILED_SYNCS: readonly FailedSync[] = ['kept', 'dropped', 'reverted'];
 
 export class SimDisk {
   readonly name: string;
+  readonly mountPoints = new Set<string>();
   private readonly queue: OperationQueue;
   private readonly crashes: SimRandom;
   private readonly failures: SimRandom;
@@ -57,11 +58,12 @@ export class SimDisk {
   }
 
   mount(): Mount {
-    const { tree, queue, locks } = this;
+    const { tree, queue, locks, mountPoints } = this;
     const mounted: MountedDisk = new MountedDisk({
       tree,
       queue,
       locks,
+      mountPoints,
       write: (inode, path, sources, position) => this.write(inode, path, sources, position),
       sync: (inode, path, mark) => this.sync(inode, path, mark),
     });

@@ -9,7 +9,7 @@ import { Trace } from '../world/trace.ts';
 import { scenarioWith } from './fake-runner.ts';
 
 const ignore = (): void => {};
-const NO_OBSERVER: MemberObserver = {
+export const NO_OBSERVER: MemberObserver = {
   started: ignore,
   stopped: ignore,
   becameLeader: ignore,
@@ -27,6 +27,7 @@ export function quietCluster(
   onEnd: ClusterParts['onEnd'] = (host, how, reason) => {
     throw new Error(`${host.name} exited: ${how} ${reason}`);
   },
+  observer = NO_OBSERVER,
 ): SimCluster {
   const random = new SimRandom(seed);
   const scenario = scenarioWith({
@@ -38,7 +39,7 @@ export function quietCluster(
     scenario,
     scheduler,
     trace: new Trace(),
-    observer: NO_OBSERVER,
+    observer,
     network: new Network(scheduler, random.fork('network'), () => scenario.network),
     random: random.fork('machines'),
     onEnd,
