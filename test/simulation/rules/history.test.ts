@@ -46,6 +46,7 @@ describe.each([
     const snapshot = await offerSnapshot(subject, 2, [put('x'), put('y')]);
     await subject.deliver(A, 'MsgSnap', snapshot, 100);
     expect(subject.member.store.revision).toBe(isAccepted ? 3 : 2);
+    subject.powerOff();
     expect(subject.disk.has('/data/member/snap/0000000000000006.snap.db')).toBe(false);
   });
 });

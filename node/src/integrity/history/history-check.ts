@@ -162,7 +162,9 @@ export class HistoryCheck {
     if (message.type !== MessageType.MsgSnap) return;
     const { world, boot } = this.deps;
     const path = boot.files.databasePath(snapshotIndexOf(message));
-    if (await world.disk.exists(path)) await world.disk.remove(path);
+    if (!(await world.disk.exists(path))) return;
+    await world.disk.remove(path);
+    await world.disk.syncDirectory(boot.paths.snapDir);
   }
 
   /** Null if the messages must be dropped, because a necessary query failed. */
