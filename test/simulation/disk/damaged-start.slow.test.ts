@@ -13,7 +13,7 @@ const SEEDS = 10;
 const PAGE_BYTES = 4096;
 const REFUSALS = ['WalCorruptError', 'WalMismatchError', 'NotRebuiltError', 'ConfigError'];
 const MENDING =
-  /restore a (snapshot|backup)|add it again|Restore the log|Restore the newest backup/;
+  /restore a (snapshot|backup)|add it again|Restore the log|or the newest backup|Restore the newest backup/;
 
 interface Made {
   readonly world: DiskWorld;

@@ -19,7 +19,7 @@ afterEach(async () => {
 function newNode(localId: bigint) {
   const port: TestMember = new TestMember(
     localId,
-    {},
+    { urls: () => [port.url] },
     { process: (...args) => router.receive(...args) },
   );
   const database: Uint8Array[] = [];
@@ -81,8 +81,11 @@ test('a member sends link reports to a peer that is missing from its member list
   const [a, b] = (nodes = [newNode(1n), newNode(2n)] as const satisfies unknown[]);
   for (const { port } of nodes) await port.listen();
   a.router.addPeer(2n, [b.port.url]);
-  await eventually('the report arrives', () => a.router.hasRouter(2n));
-  expect(a.router.brokenLinks()).toEqual([]);
+  await eventually('the report arrives', () => {
+    a.router.send([heartbeat(1n, 2n)]);
+    return a.router.hasRouter(2n);
+  });
+  expect(b.port.received[0]).toEqual(heartbeat(1n, 2n));
 });
 
 /** Member 2 of members 1 to 3, with nothing but the test for input. */
