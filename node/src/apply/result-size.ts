@@ -3,12 +3,13 @@
 import type { LeaseId, KeyRange } from '../base/index.ts';
 import { keyRange, type MvccStore } from '../storage/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
-import type {
-  DeleteRangeRequest,
-  PutRequest,
-  RangeRequest,
-  RequestOp,
-  TxnRequest,
+import {
+  SortTarget,
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  type RequestOp,
+  type TxnRequest,
 } from '../wire/gen/rpc.ts';
 import { arrangementOf, needsAllValues, scanLimit } from './range.ts';
 import type { LeaseView } from './store-view.ts';
@@ -38,7 +39,9 @@ export function sizeOfRange(store: SizedStore, range: RangeRequest, inWrite: boo
   const { keys, bytesEach } = measure(store, range, range.revision);
   const visited = Math.min(keys, scanLimit(range) || Infinity);
   const returned = range.limit > 0 ? Math.min(keys, range.limit) : keys;
-  const isStreamed = !inWrite && arrangementOf(range) === 'none';
+  // Outside a write, stored bytes in either key order are copied into the response undecoded.
+  const isInKeyOrder = range.sortTarget === SortTarget.KEY && needsAllValues(range);
+  const isStreamed = !inWrite && (isInKeyOrder || arrangementOf(range) === 'none');
   const responseBytes = returned * (range.keysOnly ? range.key.length : bytesEach);
   if (isStreamed) return { heapBytes: 0, bufferBytes: responseBytes };
   if (!needsAllValues(range))

@@ -14,6 +14,7 @@ import {
   RangeRequest,
   RequestOp,
   SortOrder,
+  SortTarget,
   TxnRequest,
 } from '../../wire/gen/rpc.ts';
 import type { Member } from '../member/member.ts';
@@ -182,7 +183,11 @@ test('a request that would return more than fits in memory is rejected', async (
   const read = (range: Partial<RangeRequest>) => () =>
     member.admitResult(sizeOfRange(member.store, RangeRequest.create({ ...ALL, ...range }), false));
   expect(read({})).not.toThrow();
-  expect(read({ sortOrder: SortOrder.DESCEND })).toThrow(TOO_LARGE);
+  expect(read({ sortOrder: SortOrder.DESCEND })).not.toThrow();
+  expect(read({ minModRevision: 2 })).not.toThrow();
+  expect(read({ sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.MOD })).toThrow(TOO_LARGE);
+  const descending = reading({ ...ALL, sortOrder: SortOrder.DESCEND }, 1);
+  await expect(write(descending)).rejects.toThrow(TOO_LARGE);
   const deletion = DeleteRangeRequest.create(ALL);
   await expect(write({ deleteRange: { ...deletion, prevKv: true } })).rejects.toThrow(TOO_LARGE);
   expect((await write({ deleteRange: deletion })).response).toMatchObject({ deleted: 2100 });
