@@ -13,6 +13,8 @@ export interface LeaderWatch {
   onLeaderLost(lost: () => void): () => void;
   /** Calls `end` if the stream should move to another member. */
   onUnavailable?: ((call: CallContext, end: (error: Error) => void) => () => void) | undefined;
+  /** Calls `end` once the member has stopped applying entries, for streams that depend on them. */
+  onStopped?: ((end: () => void) => () => void) | undefined;
 }
 
 export interface WatchDependencies extends LeaderWatch {

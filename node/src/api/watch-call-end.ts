@@ -1,5 +1,5 @@
-// Detects when a long-running call must end: the client canceled it, or it requires a leader and
-// there is none.
+// Detects when a long-running call must end: the client canceled it, the member has stopped, or the
+// call requires a leader and there is none.
 import { EtcdError, type CallContext, type ErrorCode } from '../base/index.ts';
 import type { LeaderWatch } from './deps.ts';
 import type { MemberApi } from './member-api.ts';
@@ -33,6 +33,12 @@ export function listenForEnd(
     releases.push(call.onCancel(() => reject(new EtcdError(canceledCode))));
     const move = (error: Error): void => void (mayMove() && reject(error));
     if (leader.onUnavailable) releases.push(leader.onUnavailable(call, move));
+    const stop = (): void => {
+      // The check also prepares the move. A stopped member cannot keep the call in any case.
+      mayMove();
+      reject(new EtcdError('Stopped'));
+    };
+    if (leader.onStopped) releases.push(leader.onStopped(stop));
     if (withLeader) releases.push(leader.onLeaderLost(() => reject(new EtcdError('NoLeader'))));
   });
   // The promise may reject after the caller has stopped waiting for it.

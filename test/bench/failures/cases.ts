@@ -36,6 +36,7 @@ const POWER_LOSS = cut(LEADER, LOCAL, FOLLOWER, 'clients');
 export const FAILURE_CASES: readonly FailureCase[] = [
   all('none', 'No fault', NO_FAULT),
   all('leader-stopped', 'Leader stopped', signal(LEADER, 'SIGTERM')),
+  all('follower-stopped', 'Follower stopped', signal(FOLLOWER, 'SIGTERM')),
   all('leader-killed', 'Leader killed', signal(LEADER, 'SIGKILL')),
   all('link', 'Link between the leader and a follower cut', cut(LEADER, LOCAL)),
   all('follower-port', 'Follower cannot accept peer connections', blockPeerPort(FOLLOWER)),

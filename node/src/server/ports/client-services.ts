@@ -46,6 +46,7 @@ export function clientServices(deps: ServiceDeps): Registration[][] {
       progressNotifyIntervalMs: config.watchProgressNotifyIntervalMs,
       onLeaderLost,
       onUnavailable: deps.failover?.onUnavailable,
+      onStopped: (end) => member.leaderWatch.onStopped(end),
       authorizeRange: (call, key, rangeEnd) =>
         access.isEnabled ? access.requireRange(call, 'read', key, rangeEnd) : undefined,
       admitWatcher: (call, user, options, open) =>
