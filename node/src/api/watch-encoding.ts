@@ -127,7 +127,18 @@ export class ResponseBlock extends MessageBlock {
   }
 }
 
-export function eventBytes(events: readonly SharedEvent[], prevKv: boolean): number {
+/** Like `eventBytes`, but encodes nothing. */
+export function measureEvents(events: readonly SharedEvent[], prevKv: boolean): number {
+  let bytes = 0;
+  for (let at = 0; at < events.length;) {
+    const piece = pieceAt(events, at);
+    bytes += piece.sizeBytes(prevKv);
+    at += piece.count;
+  }
+  return bytes;
+}
+
+function eventBytes(events: readonly SharedEvent[], prevKv: boolean): number {
   let bytes = 0;
   for (let at = 0; at < events.length;) {
     const piece = pieceAt(events, at);

@@ -22,7 +22,13 @@ import {
   type WatchRequest,
   WatchResponse,
 } from '../wire/gen/rpc.ts';
-import { SharedMessage, encodedMessage, orEncoded, type EncodedMessage } from '../wire/index.ts';
+import {
+  SharedMessage,
+  encodedMessage,
+  estimateJsonBytes,
+  orEncoded,
+  type EncodedMessage,
+} from '../wire/index.ts';
 import {
   END_OF_KEYS,
   INVALID_WATCH_ID,
@@ -42,9 +48,9 @@ import {
   HeaderField,
   ResponseBlock,
   controlResponse,
-  eventBytes,
   eventParts,
   fragmentParts,
+  measureEvents,
 } from './watch-encoding.ts';
 
 /** How far a message may exceed the maximum request size (etcd: MaxRequestBytesWithOverhead). */
@@ -147,9 +153,21 @@ class WatchSession implements WatchSink {
   }
 
   admits(watcher: Watcher, events: readonly SharedEvent[], copies: number): boolean {
-    const bytes = copies * (HEADER_BYTES + eventBytes(events, watcher.options.prevKv));
-    this.reserved = this.call.backpressure?.reserve(bytes);
+    const bytes = copies * (HEADER_BYTES + measureEvents(events, watcher.options.prevKv));
+    const keyValues = copies * keyValuesOf(watcher, events);
+    this.reserved = this.call.backpressure?.reserve(bytes, keyValues);
     return this.reserved === undefined;
+  }
+
+  tryReserve(watcher: Watcher): boolean {
+    const keyValues = keyValuesOf(watcher, watcher.batch);
+    return this.call.backpressure?.tryReserve(watcher.batchBytes, keyValues) ?? true;
+  }
+
+  /** JSON is built whole for each response, so fragments need little. */
+  copyBytes(watcher: Watcher): number {
+    if (this.call.isJson !== true || watcher.options.fragment) return 0;
+    return estimateJsonBytes(watcher.batchBytes, keyValuesOf(watcher, watcher.batch));
   }
 
   sendEvents(watcher: Watcher, revision: number, events: readonly SharedEvent[]): boolean {
@@ -157,8 +175,9 @@ class WatchSession implements WatchSink {
     if (!watcher.options.fragment) {
       if (this.call.isJson === true)
         return this.sendReserved(new SharedMessage(eventParts(field, watcher, events)));
-      const block = this.encoding.block.fill(field, [watcher], events);
-      if (block.size <= COPIED_BYTES) return this.sendReserved(block);
+      // The block keeps its events until it is filled again, so it never gets large ones.
+      if (measureEvents(events, watcher.options.prevKv) <= COPIED_BYTES)
+        return this.sendReserved(this.encoding.block.fill(field, [watcher], events));
       return this.sendReserved(encodedMessage(eventParts(field, watcher, events)));
     }
     const maxBytes = this.member.maxRequestBytes + OVERHEAD_BYTES;
@@ -292,6 +311,9 @@ class WatchSession implements WatchSink {
   }
 }
 
+const keyValuesOf = ({ options }: Watcher, events: readonly SharedEvent[] = []): number =>
+  (options.prevKv ? 2 : 1) * events.length;
+
 function optionsOf(request: WatchCreateRequest, key: Uint8Array): WatchOptions {
   return {
     key: latin1FromBytes(key),
@@ -306,8 +328,8 @@ function optionsOf(request: WatchCreateRequest, key: Uint8Array): WatchOptions {
 }
 
 /**
- * etcd's convention: an empty end means a single key, and a zero byte means all keys from the start
- * key.
+ * Translates `range_end` for the hub. Without one, the watcher matches only its key, and with `\0`
+ * its range has no upper bound.
  */
 function endOf(rangeEnd: Uint8Array): string | undefined {
   if (rangeEnd.length === 0) return undefined;

@@ -20,9 +20,12 @@ export interface AppliedProposal {
 export interface Backpressure {
   /**
    * Raises the reservation to `bytes`, before a response of that size is built.
+   * @param keyValues how many the response has, which matters for its size in JSON
    * @returns a promise if the call must wait. It also resolves when the call is canceled
    */
-  reserve(bytes: number): Promise<void> | undefined;
+  reserve(bytes: number, keyValues?: number): Promise<void> | undefined;
+  /** Like `reserve`, but returns false instead of waiting. */
+  tryReserve(bytes: number, keyValues?: number): boolean;
   /** For a stream that has sent, or no longer needs, what it reserved. It also ends a wait. */
   release(): void;
 }

@@ -4,10 +4,11 @@
 // very large revision takes several steps and is delivered after the last one.
 import { assert } from '../base/assert.ts';
 import { DataLossError } from '../base/errors.ts';
+import { empty } from '../base/lists.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Clock } from '../base/world.ts';
 import { BatchMemory, type FitsInMemory } from './batch-memory.ts';
-import { groupInRuns, preEncodeRun } from './event-run.ts';
+import { groupInRuns, preEncode } from './event-run.ts';
 import { SharedEvent } from './shared-event.ts';
 import type { EventLimits, WatchableStore } from './store.ts';
 import type { Watcher } from './watcher.ts';
@@ -15,6 +16,7 @@ import { WatcherIndex } from './watcher-index.ts';
 
 /** The same as etcd's watchBatchMaxRevs, and well below the 4 MiB message limit of some clients. */
 const MAX_EVENTS = 1000;
+/** Applies to the events of a step, and again to their previous values. */
 const MAX_BYTES = 1024 * 1024;
 const SLICE_MS = 5;
 
@@ -50,13 +52,16 @@ export class CatchUp {
   private readonly groups: WatcherGroups;
   private readonly clock: Clock;
   private readonly logger: Logger;
-  private readonly limits: Omit<EventLimits, 'fromSub'>;
+  private readonly limits: Omit<EventLimits, 'fromSub'> & { readonly maxBytes: number };
   /** The order in which watchers are served. The index finds them by key. */
   private readonly queue = new Set<Watcher>();
   private readonly index: WatcherIndex;
   private readonly memory: BatchMemory;
   private readonly lists: Watcher[][] = [];
+  private readonly receivers: Watcher[] = [];
   private unfinished: Unfinished | undefined;
+  /** The revision of the first event in the batches. */
+  private firstRevision = Infinity;
   /** Watchers added in the middle of a revision, which have missed its first events. */
   private readonly late = new Set<Watcher>();
   private running = false;
@@ -73,6 +78,10 @@ export class CatchUp {
       maxBytes: options.maxBytes ?? MAX_BYTES,
       wants: (key) => this.index.has(key),
     };
+  }
+
+  get heldBytes(): number {
+    return this.memory.heldBytes;
   }
 
   add(watcher: Watcher): void {
@@ -139,14 +148,38 @@ export class CatchUp {
     const { nextRevision, nextSub } = slice;
     const events = slice.events.map((raw) => new SharedEvent(raw, this.store));
     const wanting = new Set<Watcher>();
-    for (const event of events) this.collect(event, lo, wanting);
-    if (nextSub > 0) {
-      this.memory.addEncoded(preEncodeRun(events, wanting));
-      this.unfinished = { lo, revision: nextRevision, sub: nextSub };
-      return;
+    const { memory } = this;
+    // Only the first revision may be large. A later one that is gets a read of its own.
+    for (const event of events) {
+      this.collect(event, lo, wanting);
+      if (event.revision > this.firstRevision) {
+        if (memory.previousBytes > this.limits.maxBytes || memory.isExceeded)
+          return this.deliver(events, wanting, lo, event.revision);
+      } else if (memory.isExceeded) memory.shed(this.queue, event.revision);
     }
+    if (nextSub === 0 || nextRevision > this.firstRevision)
+      return this.deliver(events, wanting, lo, nextRevision);
+    preEncode(events, wanting);
+    memory.endStep();
+    this.unfinished = { lo, revision: nextRevision, sub: nextSub };
+  }
+
+  /** Sends what was collected for the revisions [lo, nextRevision), and drops the rest. */
+  private deliver(
+    events: readonly SharedEvent[],
+    wanting: ReadonlySet<Watcher>,
+    lo: number,
+    nextRevision: number,
+  ): void {
     this.unfinished = undefined;
-    groupInRuns(events, wanting);
+    const isSent = ({ revision }: SharedEvent): boolean => revision < nextRevision;
+    const sent = events.slice(0, events.findLastIndex(isSent) + 1);
+    for (const watcher of wanting) {
+      const { batch = [] } = watcher;
+      batch.length = batch.findLastIndex(isSent) + 1;
+      if (batch.length === 0) watcher.batch = undefined;
+    }
+    groupInRuns(sent, wanting);
     for (const watcher of [...this.queue]) {
       const { minRevision } = watcher;
       if (minRevision >= lo && minRevision < nextRevision) this.advance(watcher, nextRevision);
@@ -190,6 +223,7 @@ export class CatchUp {
 
   private admitLate(): void {
     this.memory.reset();
+    this.firstRevision = Infinity;
     this.unfinished = undefined;
     for (const watcher of this.late) this.enqueue(watcher);
     this.late.clear();
@@ -206,18 +240,18 @@ export class CatchUp {
   /** Adds an event to the batch of each matching watcher whose revision is at least `lo`. */
   private collect(event: SharedEvent, lo: number, wanting: Set<Watcher>): void {
     this.index.match(event.key, this.lists);
-    let watcherCount = 0;
+    const { receivers } = this;
     for (const list of this.lists) {
       for (const watcher of list) {
         const { minRevision } = watcher;
         if (minRevision < lo || minRevision > event.revision || !watcher.wants(event)) continue;
-        (watcher.batch ??= []).push(event);
         wanting.add(watcher);
-        watcherCount++;
+        receivers.push(watcher);
       }
     }
-    this.memory.addEvent(event, watcherCount);
-    if (this.memory.isExceeded) this.memory.shed(this.queue, event.revision);
+    if (receivers.length > 0) this.firstRevision = Math.min(this.firstRevision, event.revision);
+    this.memory.add(event, receivers);
+    empty(receivers);
   }
 
   private advance(watcher: Watcher, nextRevision: number): void {

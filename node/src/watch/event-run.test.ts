@@ -126,7 +126,7 @@ const deletions = KEYS.map((key) => ({ key, valueBytes: undefined }));
 
 test.each([
   ['short events share one part', { prevKv: false }, 1],
-  ['previous values count toward the size of a run', { prevKv: true }, 8],
+  ['previous values count toward the size of a run', { prevKv: true }, 10],
   ['a fragment can end after any event', { fragment: true }, KEYS.length],
 ])('%s', async (_name, options: Partial<WatchOptions>, count) => {
   const { watch, write, caughtUp } = await setUp();
@@ -153,5 +153,5 @@ test('previous values that no watcher receives are not read', async () => {
   write(deletions);
   partsOf(all, false);
   partsOf(one, true);
-  expect(read).toEqual([KEYS[1]]);
+  expect(new Set(read)).toEqual(new Set([KEYS[1]]));
 });

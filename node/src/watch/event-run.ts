@@ -2,58 +2,55 @@
 // it. The runs of a large revision are encoded before the revision ends: adding hundreds of
 // thousands of events to a response one by one would stall all other clients.
 import { present } from '../base/assert.ts';
-import { EMPTY_BYTES } from '../base/text.ts';
 import { EventRun, type SharedEvent } from './shared-event.ts';
-import { wantsPrevious, type Watcher } from './watcher.ts';
+import type { Watcher } from './watcher.ts';
 
-/** The JSON gateway converts a run without yielding, so `groupInRuns` keeps runs this short. */
+/** A fragment cannot end within a run, and the JSON gateway converts one without yielding. */
 const RUN_BYTES = 48 * 1024;
 /** Fewer events are not worth grouping. */
 const FEW_EVENTS = 16;
 
 /**
- * Pre-encodes `events` as one run for those `watchers` that receive all of them.
- * @returns the number of bytes encoded
+ * Groups and encodes part of a revision, if one of the `watchers` receives all of it and can
+ * reserve the memory now. Otherwise the events are encoded when they are sent.
  */
-export function preEncodeRun(events: readonly SharedEvent[], watchers: Iterable<Watcher>): number {
-  const [first] = events;
-  if (first === undefined || events.length === 1) return 0;
-  first.run = new EventRun(events);
-  for (const watcher of watchers)
-    if (receivesAll(watcher, events)) first.run.encoded(watcher.options.prevKv);
-  return first.run.encodedBytes;
+export function preEncode(events: readonly SharedEvent[], watchers: Iterable<Watcher>): void {
+  formRuns(events);
+  const done = new Set<boolean>();
+  for (const watcher of watchers) {
+    const { stream, options } = watcher;
+    if (done.has(options.prevKv) || stream.blocked || !receivesAll(watcher, events)) continue;
+    if (stream.sink.tryReserve?.(watcher) === false) continue;
+    done.add(options.prevKv);
+    for (let at = 0; at < events.length;) {
+      const piece = pieceAt(events, at);
+      piece.encoded(options.prevKv);
+      at += piece.count;
+    }
+  }
 }
 
 /**
- * Groups `events`, which are about to be sent, into short runs.
+ * Groups `events`, which are about to be sent. It encodes nothing.
  * @param watchers all that receive any of the events
  */
 export function groupInRuns(events: readonly SharedEvent[], watchers: Iterable<Watcher>): void {
   if (events.length < FEW_EVENTS) return;
-  const receivers = [...watchers];
-  // A fragment cannot end within a run.
-  if (receivers.some(({ options }) => options.fragment)) return;
-  const prevKv = receivers.some(wantsPrevious);
-  // Unless one watcher needs all of it, the work could be wasted.
-  const needsAll = (watcher: Watcher): boolean =>
-    wantsPrevious(watcher) === prevKv && !watcher.stream.blocked && receivesAll(watcher, events);
-  if (!receivers.some(needsAll)) return;
-  for (let at = 0; at < events.length;) at = startRun(events, at, prevKv);
+  // Without runs, fragments end where etcd's do.
+  for (const { options } of watchers) if (options.fragment) return;
+  formRuns(events);
 }
 
-/** Returns the index after the run. */
-function startRun(events: readonly SharedEvent[], start: number, prevKv: boolean): number {
-  const previous: Uint8Array[] = [];
-  const reader = prevKv ? events[start]!.store.nearbyReader() : undefined;
-  let end = start;
-  for (let bytes = 0; end < events.length && bytes < RUN_BYTES; end++) {
-    const event = events[end]!;
-    const before = reader === undefined ? EMPTY_BYTES : event.readPrevious(reader);
-    previous.push(before);
-    bytes += event.fieldBytes(before);
+function formRuns(events: readonly SharedEvent[]): void {
+  for (let start = 0, end = 0; start < events.length; start = end) {
+    let bytes = 0;
+    for (; end < events.length; end++) {
+      const event = events[end]!;
+      bytes += event.sizeBytes(event.isMeasured);
+      if (bytes > RUN_BYTES && end > start) break;
+    }
+    if (end - start > 1) events[start]!.run = new EventRun(events.slice(start, end));
   }
-  events[start]!.run = new EventRun(events.slice(start, end), prevKv ? previous : undefined);
-  return end;
 }
 
 function receivesAll({ batch = [] }: Watcher, events: readonly SharedEvent[]): boolean {

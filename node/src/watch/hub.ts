@@ -13,7 +13,7 @@ import { empty } from '../base/lists.ts';
 import type { Event } from '../wire/gen/kv.ts';
 import { BatchMemory } from './batch-memory.ts';
 import { CatchUp, type CatchUpOptions, type WatcherGroups } from './catch-up.ts';
-import { groupInRuns, preEncodeRun } from './event-run.ts';
+import { groupInRuns, preEncode } from './event-run.ts';
 import { SharedEvent } from './shared-event.ts';
 import type { WatchableStore } from './store.ts';
 import { WatchStream } from './stream.ts';
@@ -51,11 +51,12 @@ export class WatchHub implements WatcherGroups {
   private readonly behind: CatchUp;
   private readonly memory: BatchMemory;
   /**
-   * Scratch arrays reused for each event: the candidate watcher lists, and the streams with a
-   * match.
+   * Scratch arrays reused for each event: the candidate watcher lists, and the streams and
+   * watchers with a match.
    */
   private readonly lists: Watcher[][] = [];
   private readonly touched: WatcherStream[] = [];
+  private readonly receivers: Watcher[] = [];
   readonly budget: SharedBudget;
   private readonly maxStreamHeldBytes: number;
   /**
@@ -82,6 +83,11 @@ export class WatchHub implements WatcherGroups {
   /** The latest revision that synced watchers have seen, which is the store's revision. */
   get revision(): number {
     return this.seenRevision;
+  }
+
+  /** The memory of the watchers, and of the events that are being collected for them. */
+  get heldBytes(): number {
+    return this.budget.used + this.memory.heldBytes + this.behind.heldBytes;
   }
 
   get streamCount(): number {
@@ -263,8 +269,8 @@ export class WatchHub implements WatcherGroups {
     const { gathered, late } = this;
     if (this.synced.size > 0) {
       const wanting = new Set<Watcher>();
-      const shared = this.collect(revision, events, gathered, wanting);
-      this.memory.addEncoded(preEncodeRun(shared, wanting));
+      preEncode(this.collect(revision, events, gathered, wanting), wanting);
+      this.memory.endStep();
     }
     this.isGathering = hasMore;
     if (hasMore) return;
@@ -288,31 +294,31 @@ export class WatchHub implements WatcherGroups {
     wanting?: Set<Watcher>,
   ): SharedEvent[] {
     const shared = events.map((raw) => new SharedEvent(raw, this.store));
+    const { receivers } = this;
     for (const event of shared) {
-      let watcherCount = 0;
       this.synced.match(event.key, this.lists);
       for (const list of this.lists) {
         for (const watcher of list) {
           if (watcher.minRevision > revision || !watcher.wants(event)) continue;
           if (watcher.batch === undefined) touched.push(watcher);
-          (watcher.batch ??= []).push(event);
           wanting?.add(watcher);
-          watcherCount++;
+          receivers.push(watcher);
         }
       }
-      this.memory.addEvent(event, watcherCount);
+      this.memory.add(event, receivers);
+      empty(receivers);
       if (this.memory.isExceeded) this.memory.shed(touched, revision);
     }
     return shared;
   }
 
   private deliverBatches(revision: number, touched: readonly Watcher[]): void {
-    this.memory.reset();
     for (const watcher of touched) {
       const batch = watcher.batch;
       watcher.batch = undefined;
       if (batch !== undefined) this.deliver(watcher, revision, batch);
     }
+    this.memory.reset();
   }
 
   private deliver(watcher: Watcher, revision: number, batch: readonly SharedEvent[]): void {

@@ -1,4 +1,5 @@
 // The watch module: delivers the store's changes to watchers.
+export type { FitsInMemory } from './batch-memory.ts';
 export { WatchHub } from './hub.ts';
 export { pieceAt } from './event-run.ts';
 export { SharedEvent } from './shared-event.ts';

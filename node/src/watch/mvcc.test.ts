@@ -95,9 +95,9 @@ test('a very large revision is delivered in one message, even to a watcher added
     sink.messages.map((m) => (m.kind === 'events' ? m.events.length : m.kind)),
   );
   expect(counts).toEqual([
-    [12_001, 1],
+    [1, 12_000, 1],
     [12_000, 1],
-    [12_001, 1],
+    [1, 12_000, 1],
   ]);
   expect(bytesOf(late)).toEqual(bytesOf(first));
 });

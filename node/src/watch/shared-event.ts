@@ -1,5 +1,5 @@
 // An event shared by any number of watchers. It is encoded at most once with prev_kv and once
-// without.
+// without. Its size is known without encoding it, so that memory can be reserved first.
 import { assert, present } from '../base/assert.ts';
 import { latin1FromBytes, uninitializedBytes } from '../base/bytes.ts';
 import { DataLossError } from '../base/errors.ts';
@@ -34,6 +34,10 @@ export class SharedEvent {
   readonly store: WatchableStore;
   private plain: Uint8Array | undefined = undefined;
   private withPrevious: Uint8Array | undefined = undefined;
+  /** The size of the previous KeyValue, once it has been measured. */
+  private previousBytes: number | undefined = undefined;
+  /** A view of the store's page, which saves reading a measured value again. */
+  private previous: Uint8Array | undefined = undefined;
 
   constructor(event: Event | StoredEvent, store: WatchableStore) {
     const isDelete = event.type === EventType.DELETE;
@@ -75,6 +79,29 @@ export class SharedEvent {
     return RESPONSE_BYTES + (prevKv ? this.encoded(true).length : this.payloadBytes);
   }
 
+  /** Whether a watcher needs the previous value. */
+  get isMeasured(): boolean {
+    return this.previousBytes !== undefined;
+  }
+
+  /** The length of `encoded`, or more if the previous value has been compacted since. */
+  sizeBytes(prevKv: boolean): number {
+    if (!prevKv) return this.plain?.length ?? this.fieldBytes(0);
+    if (this.withPrevious !== undefined) return this.withPrevious.length;
+    return this.fieldBytes((this.previousBytes ??= this.readPrevious().length));
+  }
+
+  /** Returns the size of the previous value. Call `forgetPrevious` before the next write. */
+  measurePrevious(reader: VersionReader): number {
+    this.previous = this.readPrevious(reader);
+    return (this.previousBytes = this.previous.length);
+  }
+
+  /** Keeps only the size of the previous value. */
+  forgetPrevious(): void {
+    this.previous = undefined;
+  }
+
   /**
    * Encodes the event as a WatchResponse `events` field. With `prevKv`, it includes the previous
    * value unless that is compacted or damaged. The result is cached and shared.
@@ -86,6 +113,7 @@ export class SharedEvent {
 
   /** The encoded KeyValue before this event, or empty. Valid until the next write. */
   readPrevious(reader: VersionReader = this.store): Uint8Array {
+    if (this.previous !== undefined) return this.previous;
     if (this.isCreation) return EMPTY_BYTES;
     try {
       return reader.encodedAt(this.key, this.revision - 1) ?? EMPTY_BYTES;
@@ -97,15 +125,15 @@ export class SharedEvent {
   }
 
   /** The number of bytes that `write` writes. */
-  fieldBytes(previous: Uint8Array): number {
-    return 1 + delimitedSize(this.messageBytes(this.kvBytes, previous));
+  fieldBytes(previousBytes: number): number {
+    return 1 + delimitedSize(this.messageBytes(this.kvBytes, previousBytes));
   }
 
   /** @param previous an encoded KeyValue, or empty */
   write(previous: Uint8Array, writer: Writer): void {
     const { kvBytes } = this;
     writer.varint(EVENTS_TAG);
-    writer.varint(this.messageBytes(kvBytes, previous));
+    writer.varint(this.messageBytes(kvBytes, previous.length));
     if (this.isDelete) {
       writer.varint(TYPE_TAG);
       writer.varint(EventType.DELETE);
@@ -147,14 +175,14 @@ export class SharedEvent {
     return put instanceof StoredEvent ? put.isCreation : put?.createRevision === this.revision;
   }
 
-  private messageBytes(kvBytes: number, previous: Uint8Array): number {
+  private messageBytes(kvBytes: number, previousBytes: number): number {
     const typeBytes = this.isDelete ? TYPE_BYTES : 0;
-    const previousBytes = previous.length > 0 ? 1 + delimitedSize(previous.length) : 0;
-    return typeBytes + 1 + delimitedSize(kvBytes) + previousBytes;
+    const previousFieldBytes = previousBytes > 0 ? 1 + delimitedSize(previousBytes) : 0;
+    return typeBytes + 1 + delimitedSize(kvBytes) + previousFieldBytes;
   }
 
   private encode(previous: Uint8Array): Uint8Array {
-    const writer = new Writer(new Uint8Array(this.fieldBytes(previous)));
+    const writer = new Writer(new Uint8Array(this.fieldBytes(previous.length)));
     this.write(previous, writer);
     return writer.bytes;
   }
@@ -167,13 +195,13 @@ export class EventRun {
   private readonly events: readonly SharedEvent[];
   private plain: Uint8Array | undefined = undefined;
   private withPrevious: Uint8Array | undefined = undefined;
+  private plainBytes: number | undefined = undefined;
+  private withPreviousBytes: number | undefined = undefined;
 
-  /** @param previous each event's `readPrevious`, if the caller has just read them */
-  constructor(events: readonly SharedEvent[], previous?: readonly Uint8Array[]) {
+  constructor(events: readonly SharedEvent[]) {
     this.events = events;
     this.count = events.length;
     this.last = present(events.at(-1), 'a run has events');
-    if (previous !== undefined) this.withPrevious = this.encode(previous);
   }
 
   /** The concatenation of each event's `encoded` bytes. */
@@ -184,15 +212,20 @@ export class EventRun {
     return (this.withPrevious = this.encode(this.events.map((one) => one.readPrevious(reader))));
   }
 
-  get encodedBytes(): number {
-    return (this.plain?.length ?? 0) + (this.withPrevious?.length ?? 0);
+  sizeBytes(prevKv: boolean): number {
+    return prevKv
+      ? (this.withPreviousBytes ??= this.sum(true))
+      : (this.plainBytes ??= this.sum(false));
+  }
+
+  private sum(prevKv: boolean): number {
+    return this.events.reduce((sum, event) => sum + event.sizeBytes(prevKv), 0);
   }
 
   private encode(previous: readonly Uint8Array[]): Uint8Array {
     const { events } = this;
     let size = 0;
-    for (let i = 0; i < events.length; i++)
-      size += events[i]!.fieldBytes(previous[i] ?? EMPTY_BYTES);
+    for (let i = 0; i < events.length; i++) size += events[i]!.fieldBytes(previous[i]?.length ?? 0);
     const writer = new Writer(uninitializedBytes(size));
     for (let i = 0; i < events.length; i++) events[i]!.write(previous[i] ?? EMPTY_BYTES, writer);
     assert(writer.position === size, 'a run leaves no byte uninitialized');

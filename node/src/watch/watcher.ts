@@ -77,6 +77,8 @@ export class Watcher {
   slot = -1;
   /** Events collected for this watcher in the current pass. */
   batch: SharedEvent[] | undefined = undefined;
+  /** The size that `batch` will have when it is encoded. */
+  batchBytes = 0;
 
   constructor(id: WatchId, stream: WatcherStream, options: WatchOptions) {
     this.id = id;
@@ -120,6 +122,10 @@ export interface WatchSink {
    * `drained` waits for it.
    */
   admits?(watcher: Watcher, events: readonly SharedEvent[], copies: number): boolean;
+  /** Reserves memory for the watcher's batch so far, if that is possible without waiting. */
+  tryReserve?(watcher: Watcher): boolean;
+  /** What the transport allocates to send the watcher's batch, besides the encoded events. */
+  copyBytes?(watcher: Watcher): number;
   /**
    * Sends the watcher's events for one or more complete revisions. It has then seen everything up
    * to `revision`.

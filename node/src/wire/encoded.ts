@@ -48,6 +48,13 @@ export class StreamedMessage extends EncodedMessage {
 const sizeOf = (parts: readonly Uint8Array[]): number =>
   parts.reduce((sum, { length }) => sum + length, 0);
 
+/** The field names, quotes and decimal numbers of a typical KeyValue in JSON. */
+const JSON_KEY_VALUE_BYTES = 100;
+
+/** The approximate size in JSON of a message of `bytes`. Base64 adds a third. */
+export const estimateJsonBytes = (bytes: number, keyValues: number): number =>
+  Math.ceil((4 * bytes) / 3) + keyValues * JSON_KEY_VALUE_BYTES;
+
 export function encodedMessage(parts: readonly Uint8Array[], release?: () => void): EncodedMessage {
   return new EncodedMessage(parts, sizeOf(parts), release);
 }

@@ -8,7 +8,7 @@ import { LeaseTable, leaseStoreOf, type Timekeeper } from '../../lease/index.ts'
 import { FakeLeader } from '../../lease/testing/fake-leader.ts';
 import { MvccStore } from '../../storage/mvcc/index.ts';
 import { MemoryBackend } from '../../storage/mvcc/testing/memory-backend.ts';
-import { WatchHub } from '../../watch/index.ts';
+import { WatchHub, type FitsInMemory } from '../../watch/index.ts';
 import { encode } from '../../wire/index.ts';
 import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import { AccessControl } from '../access.ts';
@@ -30,12 +30,12 @@ export class FakeMember {
   private readonly applier: Applier;
   private readonly lost = new Set<() => void>();
 
-  static async start(): Promise<FakeMember> {
+  static async start(fitsInMemory?: FitsInMemory): Promise<FakeMember> {
     const clock = new FakeClock();
     const backend = new MemoryBackend();
     const leaseTable = new LeaseTable(backend, { minTtlSeconds: 1 });
     const store = await MvccStore.open(backend, { clock, logger: SILENT_LOGGER, leaseTable });
-    return new FakeMember(clock, backend, leaseTable, store);
+    return new FakeMember(clock, backend, leaseTable, store, fitsInMemory);
   }
 
   private constructor(
@@ -43,13 +43,14 @@ export class FakeMember {
     backend: MemoryBackend,
     leaseTable: LeaseTable,
     store: MvccStore,
+    fitsInMemory: FitsInMemory = () => true,
   ) {
     this.clock = clock;
     this.leaseTable = leaseTable;
     this.leaseLeader = new FakeLeader(leaseTable, clock);
     this.store = store;
     this.random = seededRandom();
-    this.hub = new WatchHub(store, { clock, logger: SILENT_LOGGER });
+    this.hub = new WatchHub(store, { clock, logger: SILENT_LOGGER, fitsInMemory });
     const membership = new Membership({
       clusterId: 0xc1n,
       localId: 0x1dn,

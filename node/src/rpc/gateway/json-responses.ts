@@ -5,7 +5,7 @@
 import { FairQueue, type QueuedCaller } from '../../base/fair-queue.ts';
 import { runToCompletion, type Steps } from '../../base/steps.ts';
 import type { Clock } from '../../base/world.ts';
-import { SharedMessage, type EncodedMessage } from '../../wire/encoded.ts';
+import { SharedMessage, estimateJsonBytes, type EncodedMessage } from '../../wire/encoded.ts';
 import { JsonWriter } from '../../wire/json/json-writer.ts';
 import { LongMessage, STEP_BYTES } from '../../wire/json/long-message.ts';
 import { SharedFields } from '../../wire/json/shared-fields.ts';
@@ -16,6 +16,8 @@ import type { Reservation } from '../memory/reservation.ts';
 
 /** Watchers that keep up receive an event within this time, and so share its conversion. */
 const SHARED_FOR_MS = 1_000;
+/** A larger message is converted for each of its receivers, which needs no intermediate copy. */
+const MAX_SHARED_BYTES = 4 * 1024 * 1024;
 /** Base64 and field names usually make JSON this many times as large as protobuf. */
 const JSON_FACTOR = 2;
 
@@ -70,8 +72,8 @@ export class JsonConverter {
 
   /** Returns a function that converts a message of any size, as often as it is called. */
   inSteps(type: string, message: EncodedMessage, [before, after]: JsonOutput['envelope']) {
-    const long =
-      message instanceof SharedMessage ? undefined : new LongMessage(type, message.parts);
+    const isShared = message instanceof SharedMessage && message.sizeBytes <= MAX_SHARED_BYTES;
+    const long = isShared ? undefined : new LongMessage(type, message.parts);
     const stepsOf = (writer: JsonWriter) =>
       long?.write(writer) ?? this.sharedSteps(writer, type, message);
     return function* (writer: JsonWriter): Steps<void> {
@@ -127,12 +129,15 @@ export class JsonResponses {
     return this.writing;
   }
 
-  /** Reserves what a response will occupy, given the size of its binary encoding. */
-  reserve(bytes: number): Promise<void> | undefined {
-    const { output, reservation } = this.deps;
+  reserve(bytes: number, keyValues = 0): Promise<void> | undefined {
     this.isReleaseDue = false;
-    if (output.startPieces === undefined) return reservation?.reserve(JSON_FACTOR * bytes);
-    return reservation?.reserve(bytes + Math.min(bytes, JSON_FACTOR * STEP_BYTES));
+    return this.deps.reservation?.reserve(this.costOf(bytes, keyValues));
+  }
+
+  tryReserve(bytes: number, keyValues = 0): boolean {
+    const isReserved = this.deps.reservation?.tryReserve(this.costOf(bytes, keyValues)) ?? true;
+    if (isReserved) this.isReleaseDue = false;
+    return isReserved;
   }
 
   /** A queued response still needs the reservation. */
@@ -166,6 +171,13 @@ export class JsonResponses {
     this.deps.reservation?.close();
   }
 
+  /** What a response occupies in both encodings, given the size of the binary one. */
+  private costOf(bytes: number, keyValues: number): number {
+    if (this.deps.output.startPieces === undefined)
+      return bytes + estimateJsonBytes(bytes, keyValues);
+    return bytes + Math.min(bytes, JSON_FACTOR * STEP_BYTES);
+  }
+
   private writeSmall(message: EncodedMessage): boolean {
     const { converter, type, output } = this.deps;
     return output.send(converter.convert(type, message, output.envelope));
@@ -179,6 +191,8 @@ export class JsonResponses {
         if (message.sizeBytes <= STEP_BYTES) this.writeSmall(message);
         else await this.writeLarge(message);
         queue.shift()?.release?.();
+        // The fragments of a large revision are converted only as the client reads them.
+        if (queue.length > 0 && message.sizeBytes > STEP_BYTES) await this.deps.output.drained();
       }
     } catch (error) {
       for (const message of queue.splice(0)) message.release?.();
@@ -195,7 +209,7 @@ export class JsonResponses {
     for (const _ of convert(counter)) await this.nextStep();
 
     if (output.startPieces === undefined) {
-      await this.cover(counter.length);
+      await this.cover(message.sizeBytes + counter.length);
       const writer = new JsonWriter(Buffer.allocUnsafeSlow(counter.length));
       for (const _ of convert(writer)) await this.nextStep();
       output.send(writer.take());

@@ -37,6 +37,13 @@ export class Reservation implements Backpressure {
     return this.waiter?.promise;
   }
 
+  tryReserve(bytes: number): boolean {
+    if (bytes <= CALL_BYTES || bytes <= this.bytes) return true;
+    if (this.isWaiting || this.isCanceled) return false;
+    this.missingBytes = Math.ceil(bytes) - this.bytes;
+    return this.account.budget.tryGrant(this);
+  }
+
   /** While a request is being received, only its client can put the reserved memory to use. */
   setReceiving(isReceiving: boolean): void {
     this.stopWaiting();

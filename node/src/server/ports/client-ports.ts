@@ -96,7 +96,7 @@ export class ClientPorts {
     );
     this.server = this.newServer(clientHttp, {
       ...webOptions(deps.config),
-      headroomBytes: () => deps.member.memory.budget.headroomBytes - deps.member.hub.budget.used,
+      headroomBytes: () => deps.member.memory.budget.headroomBytes - deps.member.hub.heldBytes,
     });
     this.metricsServer = this.newServer(
       (request, responder) => this.serveProbe(request, responder),

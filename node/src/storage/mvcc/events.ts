@@ -38,6 +38,8 @@ export interface EventSlice {
 
 /** A revision with more changes than this may be split across calls. */
 const MAX_OF_REVISION = 5000;
+/** So may one with more bytes than this. Puts with `ignore_value` can far exceed their request. */
+const MAX_BYTES_OF_REVISION = 4 * 1024 * 1024;
 /** Further copies share their buffers. For fewer, a shared buffer would be mostly unused. */
 const MANY_COPIES = 16;
 
@@ -65,7 +67,8 @@ export function eventsBetween(
     const main = mainOf(key);
     if (main !== last) ofRevision = 0;
     const full = events.length >= maxEvents || bytes >= maxBytes || scanned >= maxScanned;
-    if (full && (ofRevision === 0 || ofRevision >= MAX_OF_REVISION)) {
+    const isLarge = ofRevision >= MAX_OF_REVISION || bytes >= maxBytes + MAX_BYTES_OF_REVISION;
+    if (full && (ofRevision === 0 || isLarge)) {
       nextRevision = main;
       if (ofRevision > 0) nextSub = subOf(key);
       return false;

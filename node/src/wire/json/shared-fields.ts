@@ -12,14 +12,18 @@ import { beginValue, endMessage, fieldOf, writeField } from './to-json.ts';
 const PART_BYTES = 64;
 /** Copying is at least this many times faster than converting. */
 const COPY_SPEED = 16;
+/** The most JSON that is kept for sharing. */
+const MAX_KEPT_BYTES = 16 * 1024 * 1024;
 
 export class SharedFields {
   /** By part: its values, with commas between them. */
   private converted = new WeakMap<Uint8Array, Uint8Array>();
+  private keptBytes = 0;
 
   /** A part can outlive its delivery by far, and its JSON is not charged to anyone. */
   clear(): void {
     this.converted = new WeakMap();
+    this.keptBytes = 0;
   }
 
   /**
@@ -35,7 +39,9 @@ export class SharedFields {
         let json = this.converted.get(part);
         if (json === undefined) {
           json = convert(field, part);
+          if (this.keptBytes + json.length > MAX_KEPT_BYTES) this.clear();
           this.converted.set(part, json);
+          this.keptBytes += json.length;
           workBytes += part.length;
         }
         beginValue(writer, field, previous);
