@@ -23,6 +23,7 @@ import {
 import type { RecipeDependencies } from './deps.ts';
 import { afterWrite, LockQueues, prefixOf, recipe, type Place } from './lock-queue.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
+import { withOwnRequest } from './own-request.ts';
 import { serverStream, unary, type Registration } from './registration.ts';
 import { mayStillWatch } from './watch-access.ts';
 import { WatchFeed } from './watch-feed.ts';
@@ -35,7 +36,7 @@ export function electionService(
 ): Registration[] {
   const queues = new LockQueues(member, dependencies);
   return [
-    unary(ElectionService.campaign, (request, call) =>
+    unary(withOwnRequest(ElectionService.campaign), (request, call) =>
       recipe(() =>
         queues.withSession(request.lease, call, (lease) =>
           campaign(queues, call, { ...request, lease }),
@@ -57,7 +58,7 @@ export function electionService(
         return LeaderResponse.create(front);
       }),
     ),
-    serverStream(ElectionService.observe, ({ name }, call, responses) =>
+    serverStream(withOwnRequest(ElectionService.observe), ({ name }, call, responses) =>
       recipe(() => streamFront(queues, call, prefixOf(name), responses)),
     ),
     unary(ElectionService.resign, ({ leader }, call) =>

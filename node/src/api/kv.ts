@@ -18,6 +18,7 @@ import { orEncoded, releaseUnsent, type EncodedMessage } from '../wire/index.ts'
 import { proposeFor, rejectNoSpace } from './applied.ts';
 import { checkFields, checkRangeStreamRequest, checkTxnRequest } from './kv-checks.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
+import { withOwnRequest } from './own-request.ts';
 import { Ranges } from './range/ranges.ts';
 import { streamRange } from './range/stream.ts';
 import { encodeLargeDeletion, encodeLargeTxn } from './large-responses.ts';
@@ -40,7 +41,7 @@ export function kvService(member: MemberApi): Registration[] {
       return member.linearizableRead(call).then(() => respond(request, call));
     }),
     serverStream(
-      { ...KVService.rangeStream, response: orEncoded(RangeStreamResponse) },
+      { ...withOwnRequest(KVService.rangeStream), response: orEncoded(RangeStreamResponse) },
       async (request, call, responses) => {
         checkRangeStreamRequest(request);
         if (!request.serializable) await member.linearizableRead();

@@ -6,6 +6,7 @@ import {
   GrpcStatus,
   StatusError,
   bytesFromLatin1,
+  copyBytes,
   isEtcdError,
   latin1FromBytes,
   type CallContext,
@@ -92,7 +93,8 @@ export class LockQueues {
     { lease, value }: Pick<PutRequest, 'lease' | 'value'>,
     read?: RangeRequest,
   ): Promise<Joined> {
-    const key = bytesFromLatin1(waiterKey(prefix, lease));
+    // The key lives as long as the wait, so it must not be a view of Node's buffer pool.
+    const key = copyBytes(bytesFromLatin1(waiterKey(prefix, lease)));
     const reads = read === undefined ? [] : [{ requestRange: read }];
     const { header, responses } = await this.writeAt(
       call,

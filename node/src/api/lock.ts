@@ -13,13 +13,14 @@ import type { RecipeDependencies } from './deps.ts';
 import { checkFields } from './kv-checks.ts';
 import { afterWrite, LockQueues, prefixOf, recipe } from './lock-queue.ts';
 import type { MemberApi } from './member-api.ts';
+import { withOwnRequest } from './own-request.ts';
 import { unary, type Registration } from './registration.ts';
 import { frontOf } from './waiting-room.ts';
 
 export function lockService(member: MemberApi, dependencies: RecipeDependencies): Registration[] {
   const queues = new LockQueues(member, dependencies);
   return [
-    unary(LockService.lock, ({ name, lease }, call) =>
+    unary(withOwnRequest(LockService.lock), ({ name, lease }, call) =>
       recipe(() => queues.withSession(lease, call, (id) => lock(queues, call, prefixOf(name), id))),
     ),
     unary(LockService.unlock, ({ key }, call) => recipe(() => unlock(member, call, key))),

@@ -2,6 +2,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
+import { copyBytes } from '../../base/bytes.ts';
 import { EtcdError, GrpcStatus, StatusError } from '../../base/errors.ts';
 import { FairQueue, type QueuedCaller as Caller } from '../../base/fair-queue.ts';
 import { EMPTY_BYTES } from '../../base/text.ts';
@@ -68,7 +69,8 @@ export class Passwords {
     user = '',
   ): Promise<boolean> => {
     const password = beginningOf(whole);
-    const hash = Buffer.from(stored);
+    // `Buffer.from(stored)` would be a view of Node's pool, which `verified` would keep alive.
+    const hash = Buffer.from(copyBytes(stored).buffer);
     return this.queue.run(caller, async () => {
       const digest = createHmac('sha256', this.digestKey).update(hash).update(password).digest();
       const known = this.verified.get(user);

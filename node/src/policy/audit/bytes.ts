@@ -1,5 +1,6 @@
 // Writes records directly as bytes. Building one as a string creates twenty temporary strings, a
 // third of what a put allocates.
+import { copyBytes } from '../../base/index.ts';
 
 /** A pre-encoded fragment shared by many records. */
 export class Fragment {
@@ -8,7 +9,8 @@ export class Fragment {
 
   constructor(text: string) {
     this.text = text;
-    this.bytes = Buffer.from(text);
+    // A short Buffer is a view of Node's pool, which a cached fragment would keep alive.
+    this.bytes = copyBytes(Buffer.from(text));
   }
 }
 

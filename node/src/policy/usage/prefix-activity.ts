@@ -1,6 +1,6 @@
 // Counts reads, writes and events per prefix. This runs on every request, so prefixes are looked up
 // by their bytes, without creating a string.
-import { bytesFromLatin1, latin1FromBytes, type Random } from '../../base/index.ts';
+import { bytesFromLatin1, copyBytes, latin1FromBytes, type Random } from '../../base/index.ts';
 import { MAX_PREFIX_BYTES } from './prefixes.ts';
 
 const SLASH = 0x2f;
@@ -88,7 +88,7 @@ export class PrefixActivity {
       if (counts.hash === hash && isPrefix(counts.bytes, key, end)) return counts;
       place = (place + 1) & (SLOTS - 1);
     }
-    const added = new PrefixCounts(key.slice(0, end), hash);
+    const added = new PrefixCounts(copyBytes(key, 0, end), hash);
     if (this.count >= MAX_COUNTED) this.evict();
     this.place(added);
     return added;
