@@ -47,7 +47,7 @@ export interface WatchDependencies extends LeaderWatch {
 }
 
 export interface LeaseDependencies extends LeaderWatch {
-  readonly timekeeper: Pick<Timekeeper, 'list'>;
+  readonly timekeeper: Pick<Timekeeper, 'list' | 'leaseCount'>;
   readonly random: Random;
   /**
    * Renews the lease on the leader and returns the TTL in seconds. The leader first confirms its

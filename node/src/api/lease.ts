@@ -25,7 +25,11 @@ import { proposed, rejectNoSpace } from './applied.ts';
 import type { LeaseDependencies } from './deps.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 import { bidi, unary, type Registration } from './registration.ts';
+import { reserve } from './reserve.ts';
 import { listenForEnd, requiresLeader } from './watch-call-end.ts';
+
+/** An element of the list, the object that it refers to, and its encoding. */
+const LISTED_LEASE_BYTES = 64;
 
 export function leaseService(member: MemberApi, dependencies: LeaseDependencies): Registration[] {
   return [
@@ -44,6 +48,7 @@ export function leaseService(member: MemberApi, dependencies: LeaseDependencies)
     ),
     unary(LeaseService.leaseLeases, async (_request, call) => {
       const caller = await member.access.requireUser(call);
+      await reserve(call, dependencies.timekeeper.leaseCount * LISTED_LEASE_BYTES);
       const leases = dependencies.timekeeper.list();
       for (const { keys } of leases) checkKeys(member.access.auth, caller, keys, 'read');
       return LeaseLeasesResponse.create({
@@ -178,7 +183,11 @@ async function timeToLive(
   const { id } = request;
   const { access } = member;
   const caller = await access.requireUser(call);
-  if (request.keys) member.admitResult(sizeOfLeaseKeys(member.leases, id));
+  if (request.keys) {
+    const size = sizeOfLeaseKeys(member.leases, id);
+    member.admitResult(size);
+    await reserve(call, size.heapBytes + size.bufferBytes);
+  }
   try {
     const { ttl, grantedTtl, keys } = await dependencies.leaseTimeToLive(id, request.keys, call);
     if (request.keys) checkKeys(access.auth, caller, keys, 'read');

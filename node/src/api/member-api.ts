@@ -45,7 +45,10 @@ export interface DatabaseCopy {
 export interface MemberApi {
   readonly membership: Membership;
   readonly store: ReadView &
-    Pick<MvccStore, 'hashKv' | 'hash' | 'openRange' | 'count' | 'sizeOf' | 'compactRevision'>;
+    Pick<
+      MvccStore,
+      'hashKv' | 'hash' | 'openRange' | 'count' | 'sizeOf' | 'eachSize' | 'compactRevision'
+    >;
   /** Why the member is not ready although reads may succeed; undefined if it is. */
   readonly progress: { readonly healthProblem: string | undefined };
   readonly leases: LeaseView;

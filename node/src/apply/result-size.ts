@@ -1,7 +1,7 @@
 // Estimates the memory that a member needs for the keys that a request returns. A short request can
 // return the whole database, and a transaction can return it many times over.
-import type { LeaseId, KeyRange } from '../base/index.ts';
-import { keyRange, type MvccStore } from '../storage/index.ts';
+import { compareBytes, equalBytes, pushAll, type LeaseId, type KeyRange } from '../base/index.ts';
+import { VERY_FEW_KEYS, keyRange, type MvccStore } from '../storage/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import {
   SortTarget,
@@ -21,7 +21,14 @@ export interface ResultSize {
   readonly bufferBytes: number;
 }
 
-type SizedStore = Pick<MvccStore, 'sizeOf' | 'count' | 'revision' | 'compactRevision'>;
+type SizedStore = Pick<MvccStore, 'sizeOf' | 'eachSize' | 'count' | 'revision' | 'compactRevision'>;
+
+/** The keys that a range visits, their stored size, and the size of those that it returns. */
+interface Extent {
+  readonly keys: number;
+  readonly readBytes: number;
+  readonly responseBytes: number;
+}
 
 export const NO_RESULT: ResultSize = { heapBytes: 0, bufferBytes: 0 };
 /**
@@ -31,22 +38,24 @@ const KEY_VALUE_BYTES = 500;
 const INDEXED_KEY_BYTES = 200;
 
 /**
+ * An upper bound, unless the response is built key by key and so is charged as it grows. Then it
+ * is an estimate, which costs less.
  * @param inWrite whether the range is part of a write transaction, which decodes every key that it
  * returns
  */
 export function sizeOfRange(store: SizedStore, range: RangeRequest, inWrite: boolean): ResultSize {
   if (range.countOnly) return NO_RESULT;
-  const { keys, bytesEach } = measure(store, range, range.revision);
-  const visited = Math.min(keys, scanLimit(range) || Infinity);
-  const returned = range.limit > 0 ? Math.min(keys, range.limit) : keys;
   // Outside a write, stored bytes in either key order are copied into the response undecoded.
   const isInKeyOrder = range.sortTarget === SortTarget.KEY && needsAllValues(range);
   const isStreamed = !inWrite && (isInKeyOrder || arrangementOf(range) === 'none');
-  const responseBytes = returned * (range.keysOnly ? range.key.length : bytesEach);
+  const usesIndex = !needsAllValues(range);
+  const growsByKey = isStreamed || (!inWrite && usesIndex && !range.keysOnly);
+  const { keys, readBytes, responseBytes } =
+    (growsByKey ? estimate(store, range) : undefined) ?? measure(store, range);
   if (isStreamed) return { heapBytes: 0, bufferBytes: responseBytes };
-  if (!needsAllValues(range))
-    return { heapBytes: visited * INDEXED_KEY_BYTES, bufferBytes: 2 * responseBytes };
-  return { heapBytes: visited * KEY_VALUE_BYTES, bufferBytes: visited * bytesEach + responseBytes };
+  if (!usesIndex)
+    return { heapBytes: keys * KEY_VALUE_BYTES, bufferBytes: readBytes + responseBytes };
+  return { heapBytes: keys * INDEXED_KEY_BYTES, bufferBytes: (growsByKey ? 1 : 2) * responseBytes };
 }
 
 export function sizeOfWrite(store: SizedStore, write: Partial<InternalRaftRequest>): ResultSize {
@@ -59,14 +68,30 @@ function sizeOfDeletion(store: SizedStore, request: DeleteRangeRequest): ResultS
   return request.prevKv ? sizeOfDecoded(store, request) : NO_RESULT;
 }
 
+/** Each key is copied, and then encoded. */
 export function sizeOfLeaseKeys(leases: LeaseView, id: LeaseId): ResultSize {
-  return { heapBytes: (leases.lookup(id)?.keyCount ?? 0) * INDEXED_KEY_BYTES, bufferBytes: 0 };
+  const { keys = [], keyCount = 0 } = leases.lookup(id) ?? {};
+  let keyBytes = 0;
+  for (const key of keys) keyBytes += key.length;
+  return { heapBytes: keyCount * INDEXED_KEY_BYTES, bufferBytes: 2 * keyBytes };
 }
 
-/** Uses the larger branch, because it is not yet known which one runs. */
-export function sizeOfTxn(store: SizedStore, txn: TxnRequest, inWrite: boolean): ResultSize {
-  const success = sizeOfBranch(store, txn.success, inWrite);
-  const failure = sizeOfBranch(store, txn.failure, inWrite);
+/**
+ * Uses the larger branch, because it is not yet known which one runs.
+ * @param written the puts that precede a nested transaction. It adds its own.
+ */
+export function sizeOfTxn(
+  store: SizedStore,
+  txn: TxnRequest,
+  inWrite: boolean,
+  written: PutRequest[] = [],
+): ResultSize {
+  // The second branch cannot see the puts of the first.
+  const before = written.length;
+  const success = sizeOfBranch(store, txn.success, inWrite, written);
+  const ofSuccess = written.splice(before);
+  const failure = sizeOfBranch(store, txn.failure, inWrite, written);
+  pushAll(written, ofSuccess);
   if (success === NO_RESULT) return failure;
   return {
     heapBytes: Math.max(success.heapBytes, failure.heapBytes),
@@ -74,22 +99,52 @@ export function sizeOfTxn(store: SizedStore, txn: TxnRequest, inWrite: boolean):
   };
 }
 
-function sizeOfBranch(store: SizedStore, branch: RequestOp[], inWrite: boolean): ResultSize {
+function sizeOfBranch(
+  store: SizedStore,
+  branch: RequestOp[],
+  inWrite: boolean,
+  written: PutRequest[],
+): ResultSize {
   let heapBytes = 0;
   let bufferBytes = 0;
   for (const op of branch) {
-    const size = sizeOfOperation(store, op, inWrite);
+    const size = sizeOfOperation(store, op, inWrite, written);
     heapBytes += size.heapBytes;
     bufferBytes += size.bufferBytes;
+    if (op.requestPut !== undefined) written.push(op.requestPut);
+    else if (op.requestRange !== undefined) bufferBytes += writtenBytes(op.requestRange, written);
   }
   return heapBytes + bufferBytes === 0 ? NO_RESULT : { heapBytes, bufferBytes };
 }
 
-function sizeOfOperation(store: SizedStore, op: RequestOp, inWrite: boolean): ResultSize {
+function sizeOfOperation(
+  store: SizedStore,
+  op: RequestOp,
+  inWrite: boolean,
+  written: PutRequest[],
+): ResultSize {
   if (op.requestRange !== undefined) return sizeOfRange(store, op.requestRange, inWrite);
   if (op.requestDeleteRange !== undefined) return sizeOfDeletion(store, op.requestDeleteRange);
-  if (op.requestTxn !== undefined) return sizeOfTxn(store, op.requestTxn, inWrite);
+  if (op.requestTxn !== undefined) return sizeOfTxn(store, op.requestTxn, inWrite, written);
   return sizeOfPut(store, op.requestPut);
+}
+
+/** A range also returns what its own transaction has put, which the store does not have yet. */
+function writtenBytes(range: RangeRequest, written: readonly PutRequest[]): number {
+  if (range.countOnly || range.revision > 0) return 0;
+  const returnsValues = !range.keysOnly || needsAllValues(range);
+  let bytes = 0;
+  for (const { key, value } of written) {
+    if (!contains(range, key)) continue;
+    bytes += KEY_VALUE_BYTES + 2 * (key.length + (returnsValues ? value.length : 0));
+  }
+  return bytes;
+}
+
+function contains({ key: from, rangeEnd: to }: KeyRange, key: Uint8Array): boolean {
+  if (to.length === 0) return equalBytes(from, key);
+  const isUnbounded = to.length === 1 && to[0] === 0;
+  return compareBytes(from, key) <= 0 && (isUnbounded || compareBytes(key, to) < 0);
 }
 
 function sizeOfPut(store: SizedStore, put: PutRequest | undefined): ResultSize {
@@ -98,23 +153,51 @@ function sizeOfPut(store: SizedStore, put: PutRequest | undefined): ResultSize {
 }
 
 function sizeOfDecoded(store: SizedStore, range: KeyRange): ResultSize {
-  const { keys, bytesEach } = measure(store, range, 0);
-  return { heapBytes: keys * KEY_VALUE_BYTES, bufferBytes: 2 * keys * bytesEach };
+  const { keys, liveBytes } = currentSize(store, range);
+  return { heapBytes: keys * KEY_VALUE_BYTES, bufferBytes: 2 * liveBytes };
 }
 
-/**
- * Returns the key count and average key-value size of a range at a revision (0 means the current
- * one).
- */
-function measure(
-  store: SizedStore,
-  { key, rangeEnd }: KeyRange,
-  revision: number,
-): { keys: number; bytesEach: number } {
+function currentSize(store: SizedStore, { key, rangeEnd }: KeyRange) {
   const { from, to = `${from}\0` } = keyRange(key, rangeEnd);
-  const now = store.sizeOf(from, to);
-  const isPast = revision > 0 && revision >= store.compactRevision && revision < store.revision;
-  const keys = isPast ? store.count(key, rangeEnd, revision) : now.keys;
-  const bytesEach = now.keys > 0 ? now.liveBytes / now.keys : now.historyBytes / Math.max(keys, 1);
-  return { keys, bytesEach };
+  return store.sizeOf(from, to);
+}
+
+/** A revision that cannot be read counts as the current one. Its request fails later. */
+const isPast = (store: SizedStore, { revision }: RangeRequest): boolean =>
+  revision > 0 && revision >= store.compactRevision && revision < store.revision;
+
+/** Uses the average key of the range. Undefined for a few keys, which may be read in one step. */
+function estimate(store: SizedStore, range: RangeRequest): Extent | undefined {
+  const now = currentSize(store, range);
+  const all = isPast(store, range)
+    ? store.count(range.key, range.rangeEnd, range.revision)
+    : now.keys;
+  const keys = Math.min(all, scanLimit(range) || Infinity);
+  if (keys <= VERY_FEW_KEYS + 1) return undefined;
+  const bytesEach = now.keys > 0 ? now.liveBytes / now.keys : now.historyBytes / all;
+  const returned = range.limit > 0 ? Math.min(all, range.limit) : all;
+  const responseBytes = returned * (range.keysOnly ? range.key.length : bytesEach);
+  return { keys, readBytes: keys * bytesEach, responseBytes };
+}
+
+/** Adds up the sizes in the index. A limit is assumed to select the largest keys that it can. */
+function measure(store: SizedStore, range: RangeRequest): Extent {
+  const revision = isPast(store, range) ? range.revision : 0;
+  if (revision === 0 && range.limit <= 0 && !range.keysOnly) {
+    const { keys, liveBytes } = currentSize(store, range);
+    return { keys, readBytes: liveBytes, responseBytes: liveBytes };
+  }
+  const extent = { keys: 0, readBytes: 0, responseBytes: 0 };
+  let largestBytes = 0;
+  const options = { revision, limit: scanLimit(range) };
+  store.eachSize(range.key, range.rangeEnd, options, (key, storedBytes) => {
+    const bytes = range.keysOnly ? key.length : storedBytes;
+    extent.keys++;
+    extent.readBytes += storedBytes;
+    extent.responseBytes += bytes;
+    largestBytes = Math.max(largestBytes, bytes);
+  });
+  if (range.limit > 0)
+    extent.responseBytes = Math.min(extent.responseBytes, range.limit * largestBytes);
+  return extent;
 }

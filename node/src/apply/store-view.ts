@@ -12,8 +12,8 @@ export interface ReadView {
   readonly firstRevision: number;
   range(key: Uint8Array, rangeEnd: Uint8Array | undefined, options?: RangeOptions): RangeResult;
   /**
-   * Returns the first key after the next few hundred in the range, or undefined if there are no
-   * more.
+   * Returns the first key after the next few hundred in the range, or after about 1 MiB of current
+   * values. Undefined if there are no more.
    */
   nextPiece(key: Uint8Array, rangeEnd: Uint8Array | undefined): Uint8Array | undefined;
 }

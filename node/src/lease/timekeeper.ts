@@ -163,6 +163,10 @@ export class Timekeeper implements LeaseObserver {
     return { ttl, grantedTtl: lease.ttlSeconds, keys: withKeys ? lease.sortedKeys() : [] };
   }
 
+  get leaseCount(): number {
+    return this.deps.table.leaseCount;
+  }
+
   /** All leases. The leader sorts them by expiry. */
   list(): Lease[] {
     const all = [...this.deps.table.values()];

@@ -8,7 +8,7 @@ import {
   rangeInSteps,
   scanLimit,
 } from '../../apply/index.ts';
-import { copyBytes, type MemoryPool, type Steps } from '../../base/index.ts';
+import { copyBytes, present, type MemoryPool, type Steps } from '../../base/index.ts';
 import type { EncodedSink } from '../../storage/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import {
@@ -44,9 +44,16 @@ export function* readRange(
       const count = yield* readSelected(store, request, response, memory.pool);
       return response.finish(false, count);
     }
+    const pinned = {
+      revision: request.revision > 0 ? request.revision : store.revision,
+      isPart: true,
+    };
     const { kvs, more, count } = yield* readArranged(store, request);
-    for (const [at, kv] of kvs.entries()) {
-      response.add(encode(KeyValue, kv), kvs.length - at - 1);
+    const lacksValues = !request.keysOnly && !needsAllValues(request);
+    for (const [at, found] of kvs.entries()) {
+      // Each value is charged before the next one is read.
+      const kv = lacksValues ? store.range(found.key, undefined, pinned).kvs[0] : found;
+      response.add(encode(KeyValue, present(kv, 'the index knows the key')), kvs.length - at - 1);
       if (at % STEP_KEYS === STEP_KEYS - 1) yield;
     }
     return response.finish(more, count);
@@ -87,9 +94,9 @@ function* readSelected(
   return cursor.count;
 }
 
-/** Reads a sorted, filtered or count-only range. */
+/** Reads a sorted, filtered or count-only range. Keys that the index selects have no values. */
 function* readArranged(store: Store, request: RangeRequest): Steps<Omit<RangeResponse, 'header'>> {
-  if (!needsAllValues(request)) return yield* rangeInSteps(store, request);
+  if (!needsAllValues(request)) return yield* rangeInSteps(store, { ...request, keysOnly: true });
   // A cursor bypasses the page cache for large scans, so it does not evict pages that other
   // requests need.
   const found = new Selection(request);

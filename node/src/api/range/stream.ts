@@ -50,9 +50,10 @@ export async function streamRange(
   responses: Responses,
 ): Promise<void> {
   const { store } = member;
-  const size = sizeOfRange(store, request, false);
-  if (request.countOnly || request.sortTarget !== SortTarget.KEY) {
-    // Other sort orders need the whole range at once.
+  const isWhole = request.countOnly || request.sortTarget !== SortTarget.KEY;
+  const size = sizeOfRange(store, request, isWhole);
+  if (isWhole) {
+    // Other sort orders decode the whole range at once, as a write does.
     member.admitResult(size);
     await reserve(call, size.bufferBytes);
     const rangeResponse = { ...executeRange(store, request), header: headerOf(member) };

@@ -2,6 +2,7 @@
 import {
   latin1FromBytes,
   messageOf,
+  present,
   textFromUtf8,
   utf8FromText,
   type Clock,
@@ -89,7 +90,10 @@ export class LimitTable {
     this.byKind = newKinds();
     this.leases = new Set();
     const nowMs = this.clock.monotonicMs();
-    for (const { key, value, lease } of this.store.range(FIRST, END).kvs) {
+    // One value at a time, because a client can store anything under the prefix.
+    for (const { key } of this.store.range(FIRST, END, { keysOnly: true }).kvs) {
+      const [stored] = this.store.range(key, undefined, { isPart: true }).kvs;
+      const { value, lease } = present(stored, 'the index knows the key');
       this.leases.add(lease);
       const text = latin1FromBytes(key);
       const subject = subjectOf(text);

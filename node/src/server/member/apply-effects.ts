@@ -1,8 +1,11 @@
 // What the rest of a member does when its state machine has applied an entry.
 import { confStateOf, type Applied } from '../../apply/index.ts';
+import { EtcdError } from '../../base/index.ts';
 import type { Timekeeper } from '../../lease/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import type { ConfState } from '../../wire/gen/raft.ts';
+import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
+import type { MemoryGuard } from '../memory/guard.ts';
 import type { ApplyWait } from './apply-wait.ts';
 import type { LinearizableReads } from './linearizable-read.ts';
 import type { MemberDeps } from './member-deps.ts';
@@ -21,6 +24,7 @@ interface AffectedMember {
   readonly applyWait: ApplyWait;
   readonly reconfiguration: Reconfiguration;
   readonly timekeeper: Timekeeper;
+  readonly memory: MemoryGuard;
   raiseNoSpace(): Promise<void>;
 }
 
@@ -70,8 +74,14 @@ export class ApplyEffects implements StateEvents {
     for (const listener of this.firstCommitListeners.splice(0)) listener();
   }
 
-  isAwaited(requestId: bigint): boolean {
-    return this.member.waiters.get(requestId) !== undefined;
+  isAwaited(requestId: bigint, request: InternalRaftRequest): boolean {
+    const { waiters, memory } = this.member;
+    const waiter = waiters.get(requestId);
+    if (waiter === undefined) return false;
+    if (memory.coversResult(request, waiter.call)) return true;
+    // The write is applied all the same, so the error must leave its outcome open.
+    waiters.reject(requestId, new EtcdError('Timeout'));
+    return false;
   }
 
   applied(requestId: bigint, applied: Applied): void {

@@ -1,6 +1,7 @@
 // Notifications from the state machine to the rest of the member as entries are applied.
 import type { Applied } from '../../apply/index.ts';
 import type { ConfState } from '../../wire/gen/raft.ts';
+import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import type { MemberTransport } from './member-transport.ts';
 
 export interface StateEvents {
@@ -11,8 +12,8 @@ export interface StateEvents {
   selfRemoved(): void;
   /** The first entry of a term is committed, so its leader can serve reads. */
   firstCommitInTerm(term: number): void;
-  /** Whether a local client is waiting for the request. */
-  isAwaited(requestId: bigint): boolean;
+  /** Whether a local client is waiting for the request, and there is memory for its result. */
+  isAwaited(requestId: bigint, request: InternalRaftRequest): boolean;
   /** A request was applied. A local client may be waiting for it. */
   applied(requestId: bigint, applied: Applied): void;
   /** A request exceeded the quota. The alarm must be raised before responding. */

@@ -267,9 +267,10 @@ export class StateMachine {
   }
 
   /** Only requests that can return many keys are worth the lookup. */
-  private isAwaited({ txn, deleteRange, header, id }: InternalRaftRequest): boolean {
+  private isAwaited(request: InternalRaftRequest): boolean {
+    const { txn, deleteRange, header, id } = request;
     if (txn === undefined && deleteRange === undefined) return true;
-    return this.bound().isAwaited(header?.id ?? id);
+    return this.bound().isAwaited(header?.id ?? id, request);
   }
 
   private reportResult(request: InternalRaftRequest, result: Applied): void {

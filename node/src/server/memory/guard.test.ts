@@ -193,6 +193,17 @@ test('a request that would return more than fits in memory is rejected', async (
   expect((await write({ deleteRange: deletion })).response).toMatchObject({ deleted: 2100 });
 });
 
+test('a write whose result has outgrown the memory since its proposal is applied without it', async () => {
+  await start(64 * MIB, 64 * MIB);
+  const read = { requestRange: RangeRequest.create({ key: utf8FromText('grown') }) };
+  const txn = txnOf([{ requestPut: put('applied') }, ...Array(100).fill(read)]);
+  member.admitResult(sizeOfWrite(member.store, { txn }));
+  const grown = submit({ put: put('grown', MIB) });
+  await expect(submit({ txn })).rejects.toThrow('request timed out');
+  await grown;
+  expect(member.store.count(utf8FromText('applied'), undefined)).toBe(1);
+});
+
 test('a member that fills up with writes from other members raises NOSPACE', async () => {
   await start(MIB, Infinity);
   const monitor = new MemoryMonitor(member);

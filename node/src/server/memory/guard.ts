@@ -1,9 +1,20 @@
 // Rejects requests that the member has no memory for. This happens before proposing, because every
-// member must apply a committed entry, and again after each restart. Applying never checks memory,
-// so its result is the same everywhere.
-import { checkOperations, proposalOperations, type ResultSize } from '../../apply/index.ts';
+// member must apply a committed entry, and again after each restart. Memory never decides what an
+// entry changes, so the store is the same everywhere.
+import {
+  checkOperations,
+  proposalOperations,
+  sizeOfWrite,
+  type ResultSize,
+} from '../../apply/index.ts';
 import type { AuthStore, Identity } from '../../auth/index.ts';
-import { GrpcStatus, StatusError, sizeText, type MemoryLimits } from '../../base/index.ts';
+import {
+  GrpcStatus,
+  StatusError,
+  sizeText,
+  type CallContext,
+  type MemoryLimits,
+} from '../../base/index.ts';
 import type { LeaseTable } from '../../lease/index.ts';
 import type { MvccStore } from '../../storage/index.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
@@ -59,13 +70,27 @@ export class MemoryGuard {
    * Rejects a result that can never fit. Others wait for memory (rpc/memory).
    * @throws StatusError ResourceExhausted
    */
-  admitResult({ heapBytes, bufferBytes }: ResultSize): void {
-    if (heapBytes + bufferBytes <= SMALL_RESULT_BYTES) return;
-    if (this.budget.fits(heapBytes, bufferBytes) && bufferBytes < MAX_RESULT_BYTES) return;
-    const needed = sizeText(Math.round(heapBytes + bufferBytes));
+  admitResult(size: ResultSize): void {
+    if (isSmall(size) || this.fits(size)) return;
+    const needed = sizeText(Math.round(size.heapBytes + size.bufferBytes));
     this.reject(
       `request rejected: the keys that it reads need about ${needed} of memory, more than this member can spare; read fewer keys at a time (limit), or delete without prev_kv`,
     );
+  }
+
+  /**
+   * Whether a committed write may read the keys that it returns, which can have grown since it was
+   * admitted. Applying cannot wait, so the call must get its memory at once. Half is enough, so
+   * that ordinary growth never fails a write.
+   */
+  coversResult(request: Request, call: CallContext | undefined): boolean {
+    const size = sizeOfWrite(this.state.store, request);
+    if (isSmall(size)) return true;
+    return this.fits(size) && !call?.backpressure?.reserve((size.heapBytes + size.bufferBytes) / 2);
+  }
+
+  private fits({ heapBytes, bufferBytes }: ResultSize): boolean {
+    return this.budget.fits(heapBytes, bufferBytes) && bufferBytes < MAX_RESULT_BYTES;
   }
 
   /** It is not known which proposals were applied, so each is assumed to be of average size. */
@@ -113,6 +138,9 @@ export class MemoryGuard {
     throw new StatusError(GrpcStatus.ResourceExhausted, reason);
   }
 }
+
+const isSmall = ({ heapBytes, bufferBytes }: ResultSize): boolean =>
+  heapBytes + bufferBytes <= SMALL_RESULT_BYTES;
 
 /** The heap that a request needs if all of its keys are new. */
 function keyBytesOf({ put, txn, leaseGrant }: Request): number {

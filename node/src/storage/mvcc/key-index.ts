@@ -17,6 +17,9 @@ export type VisitKey = (key: string, record: number) => boolean;
 /** Called with each revision that a compaction removes. */
 export type OnRemoved = (main: number, sub: number) => void;
 
+/** A piece is read at once, and nobody is charged for it. */
+const PIECE_BYTES = 1024 * 1024;
+
 export class KeyIndex {
   readonly pool = new RevisionPool();
   private readonly ordered = new OrderedKeys({
@@ -210,11 +213,13 @@ export class KeyIndex {
   }
 
   /**
-   * Splits a range into pieces of a few hundred keys: returns the start of the second piece, if
-   * there is one.
+   * Splits a range into pieces of a few hundred keys, or fewer if their current values are large:
+   * returns the start of the second piece, if there is one.
    */
   nextPiece(from: string, to: string): string | undefined {
-    const next = this.ordered.leaves[this.ordered.leafFor(from) + 1]?.keys[0];
+    const { leaves } = this.ordered;
+    const position = this.ordered.leafFor(from);
+    const next = this.keyAfterPiece(leaves[position], from) ?? leaves[position + 1]?.keys[0];
     return next === undefined || (to !== NO_BOUND && next >= to) ? undefined : next;
   }
 
@@ -331,6 +336,15 @@ export class KeyIndex {
     for (let record = slot; record !== gone; record = pool.olderOf(record))
       pool.setBytes(record, pool.bytesOf(record) - bytes);
     this.ordered.grow(0, 0, -bytes);
+  }
+
+  /** The first key of the leaf that has PIECE_BYTES between `from` and itself. */
+  private keyAfterPiece(leaf: Leaf | undefined, from: string): string | undefined {
+    if (leaf === undefined || leaf.liveBytes <= PIECE_BYTES) return undefined;
+    let at = lowerBound(leaf.keys, from);
+    for (let bytes = 0; at < leaf.keys.length && bytes < PIECE_BYTES; at++)
+      bytes += this.liveBytesOf(leaf.slots[at]!);
+    return leaf.keys[at];
   }
 
   private addSizes(leaf: Leaf, lo: number, hi: number, size: StoredSize): void {

@@ -54,6 +54,22 @@ export function readRange(
   return { kvs, count, revision: current };
 }
 
+/**
+ * Reports the stored size of each key that `readRange` would read, from the index alone.
+ * @throws EtcdError Compacted, FutureRev
+ */
+export function eachSize(
+  state: StoreState,
+  range: KeyInterval,
+  { revision, limit }: RangeOptions,
+  visit: (key: string, storedBytes: number) => void,
+): void {
+  const { pool } = state.index;
+  eachRecord(state, state.revision, range, { revision, limit, isPart: true }, (key, record) =>
+    visit(key, pool.ownBytesOf(record)),
+  );
+}
+
 /** Calls `visit` for each selected key and returns the range's total count. */
 function eachRecord(
   state: StoreState,

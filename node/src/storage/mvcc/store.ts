@@ -18,7 +18,7 @@ import type { StoredSize } from './leaf-sums.ts';
 import { isTombstone, mainOf, subOf } from './revision.ts';
 import { NO_RECORD } from './revision-pool.ts';
 import type { KeyValueBackend, LeaseAttacher } from './key-value-backend.ts';
-import { readRange, revisionToRead } from './read.ts';
+import { eachSize, readRange, revisionToRead } from './read.ts';
 import type { RangeOptions, RangeResult } from './read.ts';
 import { keyRange } from './key-range.ts';
 import { RangeCursor, type CursorOptions } from './range-cursor.ts';
@@ -187,6 +187,16 @@ export class MvccStore {
    */
   count(key: Uint8Array, rangeEnd: Uint8Array | undefined, revision = 0): number {
     return this.range(key, rangeEnd, { revision, countOnly: true, isPart: true }).count;
+  }
+
+  /** See read.ts. */
+  eachSize(
+    key: Uint8Array,
+    rangeEnd: Uint8Array | undefined,
+    options: RangeOptions,
+    visit: (key: string, storedBytes: number) => void,
+  ): void {
+    eachSize(this.state, keyRange(key, rangeEnd), options, visit);
   }
 
   /** See KeyIndex. */
