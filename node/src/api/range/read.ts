@@ -1,5 +1,11 @@
-// Reads a range by having the store pass each key to the response builder. The same path serves one
-// key or a million, and the caller decides whether to yield between steps.
+// Reads a range by having the store pass each key to the response builder. The caller decides
+// whether to yield between steps. A request takes the first of these paths that can serve it:
+//
+// - readPlain: ascending key order without filters. Stored bytes are copied without decoding.
+// - readSelected: key order, descending or filtered, without a limit. The index selects and orders
+//   the keys, so nothing is decoded either.
+// - readArranged: everything else. It uses the index as far as possible, and otherwise decodes every
+//   key-value to filter and sort it.
 import {
   Selection,
   arrangementOf,
