@@ -411,8 +411,6 @@ test('there are no import cycles', () => {
 const MUTUAL_TYPES = new Map([
   ['node/src/client/client.ts', 'Client.session() and Session.client are both public'],
   ['node/src/rpc/h2/connection.ts', 'a connection and its streams call each other for each frame'],
-  ['node/src/rpc/memory/budget.ts', 'accounts and the stall check update its totals'],
-  ['node/src/rpc/memory/account.ts', 'the budget decides from what each account holds'],
 ]);
 
 test('product code has no cycles of type imports either', () => {

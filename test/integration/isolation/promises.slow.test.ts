@@ -1,5 +1,6 @@
 // The promises of docs/design/requests.md#backpressure, under random mixes of clients.
 import { describe, expect, test } from 'vitest';
+import { expectBalanced } from '../../../node/src/rpc/memory/testing/balanced.ts';
 import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import type { Call, Client, Protocol } from './clients.ts';
 import { BUDGET_BYTES, RATES, World, type Kind } from './world.ts';
@@ -198,9 +199,10 @@ describe.each(Array.from({ length: RUNS }, (_, i) => i + 1))('seed %d', (seed) =
     expect(await world.finish(world.calls)).not.toContain(undefined);
     await world.tick();
     // A socket's last bytes are counted again only when the figure matters.
-    const { accounts, loans, uploads, waiting, references } = world.server.budget;
+    const { accounts, ledger, queue } = world.server.budget;
     for (const account of accounts) account.recount();
-    expect([world.server.heldBytes, world.server.budget.streamBytes]).toEqual([0, 0]);
-    expect([...loans, ...uploads, ...waiting, ...references]).toEqual([]);
+    expect([world.server.heldBytes, ledger.totals.streamBytes, queue.size]).toEqual([0, 0, 0]);
+    expect([...ledger.loans, ...ledger.uploads, ...ledger.references]).toEqual([]);
+    expectBalanced(world.server.budget);
   });
 });

@@ -25,7 +25,7 @@ test('a client may take minutes to read the last response', async () => {
   socket.pause();
   socket.send('{}');
   const [account] = fixture.server.budget.accounts;
-  while (account!.responseBytes === 0) await new Promise(setImmediate);
+  while (account!.balance.responseBytes === 0) await new Promise(setImmediate);
   vi.advanceTimersByTime(120_000);
 
   let receivedBytes = 0;

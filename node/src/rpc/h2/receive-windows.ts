@@ -33,7 +33,7 @@ export class ReceiveWindows {
       throw new ConnectionError(ErrorCode.FlowControlError, 'connection window exceeded');
     if (this.connectionBytes >= connectionWindowBytes / 2) return;
     // What is in flight when memory runs out must still fit.
-    const shareBytes = Math.floor(budget.partBytes / budget.uploads.size);
+    const shareBytes = Math.floor(budget.ledger.partBytes / budget.ledger.uploads.size);
     const fullBytes = Math.min(connectionWindowBytes, Math.max(2 * streamWindowBytes, shareBytes));
     if (this.connectionBytes >= fullBytes / 2) return;
     sender.push(windowUpdateFrame(0, fullBytes - this.connectionBytes));
@@ -62,7 +62,7 @@ export class ReceiveWindows {
    */
   private get shareBytes(): number {
     const { budget, streamWindowBytes } = this.connection.options;
-    const shareBytes = Math.max(budget.partBytes / 2 / budget.accounts.size, NARROW_BYTES);
+    const shareBytes = Math.max(budget.ledger.partBytes / 2 / budget.accounts.size, NARROW_BYTES);
     let bytes = streamWindowBytes;
     while (bytes > shareBytes) bytes /= 2;
     return bytes;

@@ -391,7 +391,7 @@ export class Sender implements DelayedFrameSender {
     const { lent } = stream;
     const heldBefore = heldFor(stream);
     // Small responses say nothing about the streams that hold the memory.
-    if (heldBefore >= MAX_FRAME_BYTES) this.hold.reading.movedBytes += bytes;
+    if (heldBefore >= MAX_FRAME_BYTES) this.hold.reading.onMoved(bytes);
     stream.queuedBytes -= bytes;
     let sent = 0;
     for (let left = bytes; left > 0;) {

@@ -1,22 +1,44 @@
 // What one connection holds of the budget.
 import type { Socket } from 'node:net';
 import { holderOf, type Holder } from '../../base/shared-budget.ts';
-import type { ProcessBudget } from './budget.ts';
-import { FEW_CALLS_BYTES, Progress } from './stalls.ts';
+import { Balance, PARTS, type Ledger } from './ledger.ts';
+import { Progress } from './progress.ts';
+import type { Waiter, WaitQueue } from './wait-queue.ts';
 
-/** The budget is counted in eighths. */
-export const PARTS = 8;
+/** Every connection may have this much in requests, so that a flood cannot lock it out. */
+export const FEW_CALLS_BYTES = 16 * 1024;
 /** Charged for each call. It includes a message of this size, which therefore never waits. */
 export const CALL_BYTES = 2048;
 /** The cost of an idle connection with a watch. */
 const CONNECTION_BYTES = { tls: 100_000, plain: 40_000 };
 /** Enough for a stream whose headers include a signed token. */
 const MAX_STREAM_BYTES = 8 * 1024;
-/** Looking up smaller buffers would cost more than sharing them saves. */
-const SHARED_BYTES = 16 * 1024;
+
+/** `overflow` is for a protocol that cannot reject one request. */
+export type EvictionReason = 'not_reading' | 'not_sending' | 'overflow';
+
+/** What accounts and their reservations need from the budget. */
+export interface AccountBudget {
+  readonly ledger: Ledger;
+  readonly queue: Pick<WaitQueue, 'countOf'>;
+  readonly accounts: ReadonlySet<MemoryAccount>;
+  onOpened(account: MemoryAccount): void;
+  onClosed(account: MemoryAccount): void;
+  /** A request or response was rejected for lack of memory. */
+  onRejected(): void;
+  onEvicted(account: MemoryAccount, reason: EvictionReason): void;
+  /** The call's response has been sent or discarded. */
+  onSent(call: Waiter): void;
+  /** Grants the call what it wants, if that is possible now. */
+  tryGrant(call: Waiter): boolean;
+  enqueue(call: Waiter): void;
+  dequeue(call: Waiter): void;
+  /** Call when a waiting call may be able to continue. */
+  serveSoon(): void;
+}
 
 export class MemoryAccount {
-  readonly budget: ProcessBudget;
+  readonly budget: AccountBudget;
   readonly socket: Socket;
   readonly reading = new Progress();
   readonly sending = new Progress();
@@ -27,29 +49,32 @@ export class MemoryAccount {
   recount = ignore;
   /** Set by a transport that must end its calls before the account closes. */
   onEvicted = ignore;
-  /** Headers and bodies that arrived without a reservation. */
-  requestBytes = 0;
-  /** What the connection's open streams keep, including the calls that wait for a lock. */
-  streamBytes = 0;
-  /** Responses that are built, but that the kernel has not accepted yet. */
-  responseBytes = 0;
-  reservedBytes = 0;
-  /** The number of this connection's calls in the queue, and the position of the last one. */
-  waiters = 0;
-  position = 0;
+  readonly balance: Readonly<Balance> = new Balance();
+  private readonly ledger: Ledger;
   private readonly peer: Parameters<typeof holderOf>[0];
-  private readonly connectionBytes: number;
   private holder: Holder | undefined = undefined;
   private borrowedBytes = 0;
   private isClosed = false;
 
-  constructor(budget: ProcessBudget, socket: Socket, peer?: MemoryAccount['peer']) {
+  constructor(budget: AccountBudget, socket: Socket, peer?: MemoryAccount['peer']) {
     this.budget = budget;
+    this.ledger = budget.ledger;
     this.socket = socket;
     this.peer = peer;
-    this.connectionBytes = CONNECTION_BYTES['encrypted' in socket ? 'tls' : 'plain'];
-    budget.connectionBytes += this.connectionBytes;
-    budget.accounts.add(this);
+    this.ledger.addConnection(
+      this.balance,
+      CONNECTION_BYTES['encrypted' in socket ? 'tls' : 'plain'],
+    );
+    budget.onOpened(this);
+  }
+
+  get remoteAddress(): string | undefined {
+    return this.peer?.remoteAddress;
+  }
+
+  /** The number of this connection's calls in the queue. */
+  get waiters(): number {
+    return this.budget.queue.countOf(this);
   }
 
   /** A call can identify another user, but the budget's tallies need a stable key. */
@@ -59,17 +84,17 @@ export class MemoryAccount {
   }
 
   get heldBytes(): number {
-    return this.requestBytes + this.streamBytes + this.ownBytes;
+    return this.balance.requestBytes + this.balance.streamBytes + this.ownBytes;
   }
 
   /** Whether streams should queue as little as possible. */
   get isUnderPressure(): boolean {
-    const { budget } = this;
-    return !budget.isIdle && budget.freeCommonBytes < budget.partBytes;
+    const { ledger } = this;
+    return !ledger.isIdle && ledger.freeCommonBytes < ledger.partBytes;
   }
 
   get ownBytes(): number {
-    return this.responseBytes + this.reservedBytes;
+    return this.balance.responseBytes + this.balance.reservedBytes;
   }
 
   /**
@@ -85,10 +110,10 @@ export class MemoryAccount {
    * count twice, so one client never exhausts it for others.
    */
   tryBorrow(bytes: number): boolean {
-    const { loans, partBytes } = this.budget;
+    const { loans, partBytes } = this.ledger;
     const { client } = this;
     if (PARTS * (this.ownBytes + bytes) > partBytes - loans.total - loans.of(client)) return false;
-    loans.add(client, bytes);
+    this.ledger.addLoan(client, bytes);
     this.borrowedBytes += bytes;
     return true;
   }
@@ -97,11 +122,11 @@ export class MemoryAccount {
    * Charges part of a request that cannot wait, unless the connection would hold more than is left.
    */
   tryAdd(bytes: number): boolean {
-    const { budget } = this;
+    const { ledger } = this;
     if (this.isClosed) return false;
-    const wantedBytes = this.requestBytes + bytes;
-    if (!budget.isIdle && wantedBytes > Math.max(FEW_CALLS_BYTES, budget.freeRequestBytes)) {
-      budget.stalls.onRejected();
+    const wantedBytes = this.balance.requestBytes + bytes;
+    if (!ledger.isIdle && wantedBytes > Math.max(FEW_CALLS_BYTES, ledger.freeRequestBytes)) {
+      this.budget.onRejected();
       return false;
     }
     this.release(-bytes);
@@ -110,9 +135,8 @@ export class MemoryAccount {
 
   release(bytes: number): void {
     if (this.isClosed) return;
-    this.requestBytes -= bytes;
-    this.budget.requestBytes -= bytes;
-    this.changed(-bytes);
+    this.ledger.addRequest(this.balance, -bytes);
+    if (bytes > 0) this.onReleased();
   }
 
   /**
@@ -120,8 +144,9 @@ export class MemoryAccount {
    * requests nor passes for an unfinished one. Only a flood fails this, and remains a request.
    */
   tryKeepStream(bytes: number): boolean {
-    const { streamBytes, partBytes } = this.budget;
-    if (bytes > MAX_STREAM_BYTES || streamBytes + bytes > 2 * PARTS * partBytes) return false;
+    const { totals, partBytes } = this.ledger;
+    if (bytes > MAX_STREAM_BYTES || totals.streamBytes + bytes > 2 * PARTS * partBytes)
+      return false;
     this.moveToStreams(bytes);
     return true;
   }
@@ -133,83 +158,68 @@ export class MemoryAccount {
 
   /** Charges a response. Only one that exceeds its call's reservation can fail. */
   tryAddResponse(bytes: number, reservedBytes = 0): boolean {
-    const { budget } = this;
+    const { ledger } = this;
     const missingBytes = bytes - reservedBytes;
     if (this.isClosed) return false;
     const fits =
       missingBytes <= CALL_BYTES ||
-      budget.isIdle ||
-      this.fitsIn(budget.freeCommonBytes + budget.partBytes / 2, missingBytes) ||
+      ledger.isIdle ||
+      this.fitsIn(ledger.freeCommonBytes + ledger.partBytes / 2, missingBytes) ||
       this.tryBorrow(missingBytes);
     if (fits) this.addResponse(bytes);
-    else budget.stalls.onRejected();
+    else this.budget.onRejected();
     return fits;
   }
 
   /** A negative value releases memory, here and in `addReserved`. */
   addResponse(bytes: number): void {
     if (this.isClosed) return;
-    this.responseBytes += bytes;
-    if (this.responseBytes === 0) this.reading.stillChecks = 0;
-    this.changed(bytes);
+    this.ledger.addResponse(this.balance, bytes);
+    if (this.balance.responseBytes === 0) this.reading.onFinished();
+    if (bytes < 0) this.onReleased();
   }
 
   /** A reservation can outlive its connection, as a proposal does. */
   addReserved(bytes: number): void {
-    this.reservedBytes += bytes;
-    this.budget.reservedBytes += bytes;
-    this.changed(bytes);
+    this.ledger.addReserved(this.balance, bytes);
+    if (bytes < 0) this.onReleased();
   }
 
-  /** Marks a charged buffer as one that other responses may contain, or with -1 as sent. */
+  /** See `Ledger.refer`. */
   refer(buffer: Uint8Array, change: 1 | -1): void {
-    if (buffer.length < SHARED_BYTES) return;
-    const { budget } = this;
-    const others = budget.references.of(buffer) + Math.min(change, 0);
-    if (others >= 0) budget.references.add(buffer, change);
-    if (others > 0) budget.heldBytes -= change * buffer.length;
+    this.ledger.refer(buffer, change);
   }
 
-  /**
-   * Closes the connection. The reason `overflow` is for a protocol that cannot reject one request.
-   */
-  evict(reason: keyof ProcessBudget['evictions'] = 'overflow'): void {
+  /** Closes the connection. */
+  evict(reason: EvictionReason = 'overflow'): void {
     if (this.isClosed) return;
-    this.budget.evictions[reason]++;
-    this.budget.options.logger?.warn('closed a client connection that held too much memory', {
-      'remote-addr': this.peer?.remoteAddress,
-      'held-bytes': this.heldBytes,
-      reason,
-    });
+    this.budget.onEvicted(this, reason);
     this.socket.destroy();
     this.onEvicted();
     this.close();
   }
 
   close(): void {
-    this.endStream(this.streamBytes);
-    this.release(this.requestBytes);
-    this.addResponse(-this.responseBytes);
+    const { balance } = this;
+    this.endStream(balance.streamBytes);
+    this.release(balance.requestBytes);
+    this.addResponse(-balance.responseBytes);
+    this.ledger.addConnection(balance, -balance.connectionBytes);
     this.isClosed = true;
-    if (this.budget.accounts.delete(this)) this.budget.connectionBytes -= this.connectionBytes;
+    this.budget.onClosed(this);
   }
 
   private moveToStreams(bytes: number): void {
     if (this.isClosed) return;
-    this.streamBytes += bytes;
-    this.budget.streamBytes += bytes;
-    this.requestBytes -= bytes;
-    this.budget.requestBytes -= bytes;
+    this.ledger.addStream(this.balance, bytes);
+    this.ledger.addRequest(this.balance, -bytes);
   }
 
-  private changed(bytes: number): void {
-    const { budget } = this;
-    budget.heldBytes += bytes;
-    if (bytes >= 0) return;
-    budget.serveSoon();
+  private onReleased(): void {
+    this.budget.serveSoon();
     const repaidBytes = this.borrowedBytes - this.ownBytes;
     if (repaidBytes <= 0) return;
-    budget.loans.add(this.client, -repaidBytes);
+    this.ledger.addLoan(this.client, -repaidBytes);
     this.borrowedBytes -= repaidBytes;
   }
 }

@@ -1,10 +1,12 @@
 // The rules of the queue. test/integration/isolation checks the promises with whole calls.
 import type { Socket } from 'node:net';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryAccount } from './account.ts';
 import { ProcessBudget } from './budget.ts';
 import { Reservation } from './reservation.ts';
+import { expectBalanced } from './testing/balanced.ts';
 
 const MB = 1_000_000;
 const times = <T>(count: number, make: () => T): T[] => Array.from({ length: count }, make);
@@ -55,7 +57,7 @@ test('only stalled clients that hold much are evicted, and only when another cal
   await pass(100);
   expect(evicted).toEqual([]);
   const call = reserve(open('b'), 40 * MB);
-  for (let i = 0; i < 100; i++, await pass(1)) slow.reading.movedBytes += 1000;
+  for (let i = 0; i < 100; i++, await pass(1)) slow.reading.onMoved(1000);
   expect([evicted, call.isWaiting]).toEqual([['stalled'], true]);
 });
 
@@ -94,10 +96,11 @@ test('slow calls that overtake a large one delay it only once, and block no smal
 test('a flood of streams is charged as requests, and rejected', () => {
   const { open, budget } = setUp();
   const account = open('a');
+  const { totals } = budget.ledger;
   while (account.tryAdd(4000)) account.tryKeepStream(4000);
-  expect([budget.streamBytes, budget.heldBytes < 200 * MB]).toEqual([160 * MB, true]);
+  expect([totals.streamBytes, budget.heldBytes < 200 * MB]).toEqual([160 * MB, true]);
   account.close();
-  expect([budget.streamBytes, budget.requestBytes, budget.heldBytes]).toEqual([0, 0, 0]);
+  expect([totals.streamBytes, totals.requestBytes, budget.heldBytes]).toEqual([0, 0, 0]);
 });
 
 test('one connection leaves common memory for others, and for its own watches', async () => {
@@ -155,4 +158,41 @@ test('calls wait while the process is near its limit, whatever the estimate says
     () => 25 * MB,
   );
   expect(granted(times(9, () => reserve(open('a'), 20 * MB)))).toHaveLength(1);
+});
+
+test('the accounts add up after every step, and to zero at the end', async () => {
+  const step = fc.record({
+    action: fc.nat(10),
+    at: fc.nat(),
+    bytes: fc.constantFrom(100, 4000, MB, 9 * MB, 70 * MB),
+  });
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { minLength: 30, maxLength: 80 }), async (steps) => {
+      const { budget, open, pass } = setUp();
+      const accounts = ['a', 'a', 'b', 'c'].map((host) => open(host));
+      const calls = [...accounts, ...accounts].map((account) => new Reservation(account));
+      for (const { action, at, bytes } of steps) {
+        const call = calls[at % calls.length]!;
+        const { account } = call;
+        await [
+          () => void call.reserve(bytes),
+          () => void call.reserve(call.bytes + bytes),
+          () => call.tryReserve(bytes),
+          () => call.release(),
+          () => call.setReceiving(bytes < MB),
+          () => account.tryAdd(bytes) && account.tryKeepStream(bytes),
+          () => account.release(Math.min(bytes, account.balance.requestBytes)),
+          () => account.tryAddResponse(bytes, call.bytes),
+          () => account.addResponse(-Math.min(bytes, account.balance.responseBytes)),
+          () => bytes === MB && account.evict(),
+          () => pass(6),
+        ][action]!();
+        expectBalanced(budget, accounts);
+      }
+      for (const one of [...calls, ...accounts]) one.close();
+      expectBalanced(budget);
+      expect([budget.heldBytes, budget.queue.size, budget.accounts.size]).toEqual([0, 0, 0]);
+    }),
+    { numRuns: 50 },
+  );
 });

@@ -2,17 +2,16 @@
 import type { Backpressure } from '../../base/call.ts';
 import { withResolvers } from '../../base/resolvers.ts';
 import { CALL_BYTES, type MemoryAccount } from './account.ts';
+import type { Waiter } from './wait-queue.ts';
 
 /** A lock can wait indefinitely, so it must not hold what the queue expects to get back. */
 export const reservesRequest = ({ kind, path }: { kind: string; path: string }): boolean =>
   kind === 'unary' && !path.endsWith('/Lock') && !path.endsWith('/Campaign');
 
-export class Reservation implements Backpressure {
+export class Reservation implements Backpressure, Waiter {
   readonly account: MemoryAccount;
   bytes = 0;
   missingBytes = 0;
-  /** The reservation's position in the budget's queue. */
-  position = 0;
   private waiter: PromiseWithResolvers<void> | undefined = undefined;
   private isReceiving = false;
   private isCanceled = false;
@@ -73,7 +72,7 @@ export class Reservation implements Backpressure {
 
   /** Call when the response has been sent or discarded. */
   onSent(): void {
-    this.account.budget.overtaking.delete(this);
+    this.account.budget.onSent(this);
   }
 
   private add(bytes: number): void {
@@ -93,6 +92,6 @@ export class Reservation implements Backpressure {
   }
 
   private countUpload(sign: 1 | -1): void {
-    if (this.isReceiving) this.account.budget.uploads.add(this.account, sign * this.bytes);
+    if (this.isReceiving) this.account.budget.ledger.addUpload(this.account, sign * this.bytes);
   }
 }

@@ -13,3 +13,6 @@ export class Tally<Key = unknown> extends Map<Key, number> {
     else this.set(key, sum);
   }
 }
+
+export type ReadonlyTally<Key = unknown> = ReadonlyMap<Key, number> &
+  Readonly<Pick<Tally<Key>, 'total' | 'of'>>;
