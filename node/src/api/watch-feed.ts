@@ -9,12 +9,15 @@ interface FeedOptions {
   readonly noPut?: boolean;
 }
 
+/** The queue is not charged to anyone. Beyond these limits, events stay in the store. */
 const MAX_QUEUED = 16;
+const MAX_QUEUED_BYTES = 16 * 1024;
 
 /** Starts watching on construction. The caller must `close` it. */
 export class WatchFeed implements WatchSink {
   private readonly stream: WatchStream;
   private readonly queue: (readonly SharedEvent[])[] = [];
+  private queuedBytes = 0;
   private compacted = false;
   isClosed = false;
   private onBatch: (() => void) | undefined = undefined;
@@ -42,6 +45,7 @@ export class WatchFeed implements WatchSink {
     for (;;) {
       const batch = this.queue.shift();
       if (batch !== undefined) {
+        this.queuedBytes -= payloadOf(batch);
         this.onDrain?.();
         return batch;
       }
@@ -63,8 +67,9 @@ export class WatchFeed implements WatchSink {
 
   sendEvents(_watcher: Watcher, _revision: number, events: readonly SharedEvent[]): boolean {
     this.queue.push(events);
+    this.queuedBytes += payloadOf(events);
     this.onBatch?.();
-    return this.queue.length < MAX_QUEUED;
+    return !this.isFull;
   }
 
   sendToAll(
@@ -73,7 +78,7 @@ export class WatchFeed implements WatchSink {
     events: readonly SharedEvent[],
   ): boolean {
     for (const watcher of watchers) this.sendEvents(watcher, revision, events);
-    return this.queue.length < MAX_QUEUED;
+    return !this.isFull;
   }
 
   sendProgress(): boolean {
@@ -87,10 +92,17 @@ export class WatchFeed implements WatchSink {
   }
 
   async drained(): Promise<void> {
-    while (!this.isClosed && this.queue.length >= MAX_QUEUED) {
+    while (!this.isClosed && this.isFull) {
       await new Promise<void>((resolve) => {
         this.onDrain = resolve;
       });
     }
   }
+
+  private get isFull(): boolean {
+    return this.queue.length >= MAX_QUEUED || this.queuedBytes >= MAX_QUEUED_BYTES;
+  }
 }
+
+const payloadOf = (events: readonly SharedEvent[]): number =>
+  events.reduce((sum, { payloadBytes }) => sum + payloadBytes, 0);

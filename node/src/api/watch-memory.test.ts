@@ -5,6 +5,7 @@ import { SharedEvent } from '../watch/index.ts';
 import { WatchCreateRequest, WatchRequest, WatchResponse } from '../wire/gen/rpc.ts';
 import { FakeCall, callBidi, settle } from './testing/fake-call.ts';
 import { FakeMember } from './testing/fake-member.ts';
+import { WatchFeed } from './watch-feed.ts';
 import { watchService } from './watch.ts';
 
 const MB = 1_000_000;
@@ -71,6 +72,15 @@ test('separate revisions are delivered in as many responses as it takes', async 
   );
   expect(Math.max(...responses.map((one) => WatchResponse.sizeOf(one)))).toBeLessThan(3 * MB);
   expect(hub.heldBytes).toBe(hub.budget.used);
+});
+
+test('a feed that is not read holds one large event, and later reads the others', async () => {
+  const { hub, fill } = await setUp();
+  const feed = new WatchFeed(hub, { key: keyOf(0) }, hub.revision);
+  const revisions = Array.from({ length: 5 }, () => fill(1, 2 * MB));
+  expect(hub.sentEvents).toBe(1);
+  for (const revision of revisions) expect(await feed.next()).toMatchObject([{ revision }]);
+  feed.close();
 });
 
 describe.each([

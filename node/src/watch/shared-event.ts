@@ -19,6 +19,8 @@ const MOD_REVISION_TAG = 24;
 const TYPE_BYTES = 2;
 /** The size of a single-event WatchResponse, excluding the key and value. */
 const RESPONSE_BYTES = 64;
+/** Larger buffers are not zeroed, and count toward the next garbage collection. */
+const LARGE_BYTES = 16 * 1024;
 
 export class SharedEvent {
   /** As latin1. */
@@ -182,8 +184,10 @@ export class SharedEvent {
   }
 
   private encode(previous: Uint8Array): Uint8Array {
-    const writer = new Writer(new Uint8Array(this.fieldBytes(previous.length)));
+    const size = this.fieldBytes(previous.length);
+    const writer = new Writer(size < LARGE_BYTES ? new Uint8Array(size) : uninitializedBytes(size));
     this.write(previous, writer);
+    assert(writer.position === size, 'an event leaves no byte uninitialized');
     return writer.bytes;
   }
 }

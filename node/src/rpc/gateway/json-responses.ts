@@ -2,6 +2,7 @@
 //
 // A small response is written at once. A large one is converted in steps, between which other
 // clients are served. It is measured first, so that its memory is reserved before its first byte.
+import { uninitializedBytes } from '../../base/bytes.ts';
 import { FairQueue, type QueuedCaller } from '../../base/fair-queue.ts';
 import { runToCompletion, type Steps } from '../../base/steps.ts';
 import type { Clock } from '../../base/world.ts';
@@ -210,7 +211,7 @@ export class JsonResponses {
 
     if (output.startPieces === undefined) {
       await this.cover(message.sizeBytes + counter.length);
-      const writer = new JsonWriter(Buffer.allocUnsafeSlow(counter.length));
+      const writer = new JsonWriter(uninitializedBytes(counter.length));
       for (const _ of convert(writer)) await this.nextStep();
       output.send(writer.take());
       return;
