@@ -11,6 +11,9 @@ function collectionsFor(keptBytes: number): number {
   const allocated = youngBufferCollector({
     bufferBytes: () => bufferBytes,
     collectYoung: () => void collections++,
+    collectAll: () => expect.unreachable(),
+    isNearLimit: () => false,
+    monotonicMs: () => 0,
   });
   for (let i = 0; i < 100; i++) {
     allocated(MIB);
@@ -25,6 +28,24 @@ test('buffers that their owner frees cause no collection', () => {
 
 test('buffers that stay alive cause only one collection for each step of growth', () => {
   expect(collectionsFor(MIB)).toBe(7);
+});
+
+test('near the limit, collections are full ones for a bounded share of the time', () => {
+  let bufferBytes = 0;
+  let nowMs = 0;
+  let pausedMs = 0;
+  const allocated = youngBufferCollector({
+    bufferBytes: () => bufferBytes,
+    collectYoung: () => {},
+    collectAll: () => {
+      nowMs += 50;
+      pausedMs += 50;
+    },
+    isNearLimit: () => true,
+    monotonicMs: () => nowMs,
+  });
+  for (; nowMs < 10_000; nowMs++, bufferBytes += MIB) allocated(MIB);
+  expect(pausedMs / nowMs).toBeCloseTo(0.2, 1);
 });
 
 test('V8 frees dropped buffers without a full collection', () => {

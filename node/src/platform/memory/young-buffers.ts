@@ -3,9 +3,13 @@
 // V8 schedules those by the size of the objects, and a buffer's object is tiny. Under large writes,
 // the buffers therefore pile up until they trigger a full collection, which takes fifty times as
 // long: a quarter of the CPU time of a 1 MB put.
+//
+// Near the memory limit, the collection is a full one. The buffers of a large response are old once
+// it is sent, and the budget gives their memory to the next response before V8 would free them.
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { observeAllocations } from '../../base/bytes.ts';
+import { memoryLimits } from './memory-limits.ts';
 
 /** Reading the heap's statistics for every buffer would cost too much. */
 const CHECK_BYTES = 2 * 1024 * 1024;
@@ -14,17 +18,26 @@ const CHECK_BYTES = 2 * 1024 * 1024;
  * member's log holds. V8 starts a full collection at about twice as much.
  */
 const GROWTH_BYTES = 12 * 1024 * 1024;
+/** V8 alone lets about this much garbage pile up. */
+const NEAR_LIMIT_BYTES = 128 * 1024 * 1024;
+/** Full collections pause the member for at most a fifth of the time. */
+const FULL_PAUSE_FACTOR = 4;
 
 export interface BufferHeap {
   /** The memory of all buffers that have not been freed. */
   bufferBytes(): number;
   collectYoung(): void;
+  collectAll(): void;
+  /** Whether the process is near its limit, largely because of buffers. */
+  isNearLimit(bufferBytes: number): boolean;
+  monotonicMs(): number;
 }
 
 /** Returns a function to call with the size of each allocation. */
 export function youngBufferCollector(heap: BufferHeap): (bytes: number) => void {
   let uncheckedBytes = 0;
   let lowestBytes = Infinity;
+  let nextFullMs = 0;
   return (bytes) => {
     uncheckedBytes += bytes;
     if (uncheckedBytes < CHECK_BYTES) return;
@@ -32,20 +45,30 @@ export function youngBufferCollector(heap: BufferHeap): (bytes: number) => void 
     const bufferBytes = heap.bufferBytes();
     lowestBytes = Math.min(lowestBytes, bufferBytes);
     if (bufferBytes - lowestBytes < GROWTH_BYTES) return;
-    heap.collectYoung();
+    const startMs = heap.monotonicMs();
+    if (startMs >= nextFullMs && heap.isNearLimit(bufferBytes)) {
+      heap.collectAll();
+      const endMs = heap.monotonicMs();
+      nextFullMs = endMs + FULL_PAUSE_FACTOR * (endMs - startMs);
+    } else heap.collectYoung();
     // Another thread frees the buffers, so the next check sets the new level.
     lowestBytes = Infinity;
   };
 }
 
-type Collect = (options: { type: 'minor' }) => void;
+type Collect = (options?: { type: 'minor' }) => void;
 
 export function collectYoungBuffers(): void {
   let collect: Collect | undefined;
+  const { totalBytes } = memoryLimits();
   observeAllocations(
     youngBufferCollector({
       bufferBytes: () => getHeapStatistics().external_memory,
       collectYoung: () => (collect ??= exposedCollect())({ type: 'minor' }),
+      collectAll: () => (collect ??= exposedCollect())(),
+      isNearLimit: (bufferBytes) =>
+        bufferBytes > totalBytes / 4 && process.memoryUsage.rss() > totalBytes - NEAR_LIMIT_BYTES,
+      monotonicMs: () => performance.now(),
     }),
   );
 }
