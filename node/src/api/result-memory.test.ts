@@ -38,6 +38,7 @@ function reservingCall() {
   const backpressure = {
     bytes: 0,
     reserve: (bytes: number) => void (backpressure.bytes = Math.max(backpressure.bytes, bytes)),
+    tryReserve: () => true,
     release() {},
   };
   return Object.assign(new FakeCall(), { backpressure });

@@ -53,7 +53,7 @@ async function setUp(limitBytes = 20 * MB) {
     await settle();
     return read;
   };
-  return { hub, fill, remove, open };
+  return { store, hub, fill, remove, open };
 }
 
 const summaryOf = (responses: WatchResponse[]): string[] =>
@@ -72,6 +72,13 @@ test('separate revisions are delivered in as many responses as it takes', async 
   );
   expect(Math.max(...responses.map((one) => WatchResponse.sizeOf(one)))).toBeLessThan(3 * MB);
   expect(hub.heldBytes).toBe(hub.budget.used);
+});
+
+test('a revision of large values is read in slices, and delivered whole', async () => {
+  const { store, fill, open } = await setUp(Infinity);
+  const startRevision = fill(20, MB);
+  expect(store.eventsBetween(startRevision, startRevision + 1).events).toHaveLength(6);
+  expect(summaryOf(await (await open([{ startRevision }]))())).toEqual(['20 events']);
 });
 
 test('a feed that is not read holds one large event, and later reads the others', async () => {

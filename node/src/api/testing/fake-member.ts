@@ -15,6 +15,8 @@ import { AccessControl } from '../access.ts';
 import type { LeaseDependencies, WatchDependencies } from '../deps.ts';
 import type { MemberApi } from '../member-api.ts';
 
+const IDS = { clusterId: 0xc1n, localId: 0x1dn };
+
 export class FakeMember {
   readonly clock = new FakeClock();
   readonly random: Random;
@@ -51,12 +53,7 @@ export class FakeMember {
     this.store = store;
     this.random = seededRandom();
     this.hub = new WatchHub(store, { clock, logger: SILENT_LOGGER, fitsInMemory });
-    const membership = new Membership({
-      clusterId: 0xc1n,
-      localId: 0x1dn,
-      maxLearners: 1,
-      logger: SILENT_LOGGER,
-    });
+    const membership = new Membership({ ...IDS, maxLearners: 1, logger: SILENT_LOGGER });
     membership.recover(backend);
     const leases = leaseStoreOf(leaseTable, store);
     this.auth = new AuthStore(backend, new SimpleTokens(clock, 300), SILENT_LOGGER);
