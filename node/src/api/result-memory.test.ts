@@ -82,6 +82,9 @@ test('a write is charged for long keys, and for reading its own puts', async () 
     2 * KEYS * VALUE_BYTES,
   );
   expect(charged([reads, put])).toBe(0);
+  const replace = op({ requestPut: putOf('ka0', VALUE_BYTES) });
+  const single = rangeOp({ key: utf8FromText('ka0'), rangeEnd: new Uint8Array(0) });
+  expect(charged([replace, single])).toBeLessThan(3 * VALUE_BYTES);
 });
 
 test('a comparison reads the values of a range a few at a time', async () => {

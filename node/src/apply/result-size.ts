@@ -112,7 +112,6 @@ function sizeOfBranch(
     heapBytes += size.heapBytes;
     bufferBytes += size.bufferBytes;
     if (op.requestPut !== undefined) written.push(op.requestPut);
-    else if (op.requestRange !== undefined) bufferBytes += writtenBytes(op.requestRange, written);
   }
   return heapBytes + bufferBytes === 0 ? NO_RESULT : { heapBytes, bufferBytes };
 }
@@ -123,22 +122,30 @@ function sizeOfOperation(
   inWrite: boolean,
   written: PutRequest[],
 ): ResultSize {
-  if (op.requestRange !== undefined) return sizeOfRange(store, op.requestRange, inWrite);
+  if (op.requestRange !== undefined)
+    return withWritten(sizeOfRange(store, op.requestRange, inWrite), op.requestRange, written);
   if (op.requestDeleteRange !== undefined) return sizeOfDeletion(store, op.requestDeleteRange);
   if (op.requestTxn !== undefined) return sizeOfTxn(store, op.requestTxn, inWrite, written);
   return sizeOfPut(store, op.requestPut);
 }
 
 /** A range also returns what its own transaction has put, which the store does not have yet. */
-function writtenBytes(range: RangeRequest, written: readonly PutRequest[]): number {
-  if (range.countOnly || range.revision > 0) return 0;
+function withWritten(
+  stored: ResultSize,
+  range: RangeRequest,
+  written: readonly PutRequest[],
+): ResultSize {
+  if (written.length === 0 || range.countOnly || range.revision > 0) return stored;
   const returnsValues = !range.keysOnly || needsAllValues(range);
   let bytes = 0;
   for (const { key, value } of written) {
     if (!contains(range, key)) continue;
     bytes += KEY_VALUE_BYTES + 2 * (key.length + (returnsValues ? value.length : 0));
   }
-  return bytes;
+  // A single key has either its stored value or the new one.
+  const isSingle = range.rangeEnd.length === 0;
+  const bufferBytes = isSingle ? Math.max(stored.bufferBytes, bytes) : stored.bufferBytes + bytes;
+  return { heapBytes: stored.heapBytes, bufferBytes };
 }
 
 function contains({ key: from, rangeEnd: to }: KeyRange, key: Uint8Array): boolean {
