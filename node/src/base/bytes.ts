@@ -92,10 +92,18 @@ export function nextCapacity(before: number, needed: number, announced: number):
 let onAllocation: ((bytes: number) => void) | undefined;
 
 /**
- * Reports the size of each later `uninitializedBytes`, so that garbage can be collected in time.
+ * Reports the size of later allocations, so that garbage can be collected in time.
  */
 export function observeAllocations(observer: (bytes: number) => void): void {
   onAllocation = observer;
+}
+
+/** Smaller buffers come with enough other garbage to be collected in time. */
+const REPORTED_BYTES = 8 * 1024;
+
+/** Call before allocating a buffer whose size a client chooses, unless `uninitializedBytes` does. */
+export function reportAllocation(length: number): void {
+  if (length >= REPORTED_BYTES) onAllocation?.(length);
 }
 
 /** Allocates without zeroing, which costs as much as a copy. The caller must write every byte. */
@@ -122,6 +130,7 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 
 /** Always copies, unlike `slice`, which returns a view when called on a Buffer. */
 export function copyBytes(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
+  reportAllocation(end - start);
   return new Uint8Array(bytes.subarray(start, end));
 }
 

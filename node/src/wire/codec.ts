@@ -1,4 +1,5 @@
 // The interface of generated message codecs, and the `encode` and `decode` entry points.
+import { reportAllocation } from '../base/bytes.ts';
 import { Reader } from './reader.ts';
 import { Writer } from './writer.ts';
 
@@ -30,7 +31,9 @@ export interface Method<Req, Res> {
 }
 
 export function encode<T>(codec: Codec<T>, message: T): Uint8Array {
-  const writer = new Writer(new Uint8Array(codec.sizeOf(message)));
+  const size = codec.sizeOf(message);
+  reportAllocation(size);
+  const writer = new Writer(new Uint8Array(size));
   codec.write(message, writer);
   return writer.bytes;
 }

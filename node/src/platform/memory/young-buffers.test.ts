@@ -48,6 +48,19 @@ test('near the limit, collections are full ones for a bounded share of the time'
   expect(pausedMs / nowMs).toBeCloseTo(0.2, 1);
 });
 
+test('memory is freed before each large buffer that would come near the limit', () => {
+  let collections = 0;
+  const allocated = youngBufferCollector({
+    bufferBytes: () => 0,
+    collectYoung: () => {},
+    collectAll: () => void collections++,
+    isNearLimit: (addedBytes) => addedBytes > 50 * MIB,
+    monotonicMs: () => 0,
+  });
+  for (const mib of [80, 40, 80]) allocated(mib * MIB);
+  expect(collections).toBe(2);
+});
+
 test('V8 frees dropped buffers without a full collection', () => {
   const urlOf = (path: string): string => JSON.stringify(new URL(path, import.meta.url).href);
   const script = `

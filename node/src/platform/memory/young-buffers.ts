@@ -6,9 +6,11 @@
 //
 // Near the memory limit, the collection is a full one. The buffers of a large response are old once
 // it is sent, and the budget gives their memory to the next response before V8 would free them.
+// glibc then keeps what was freed, which neither the heap nor a larger buffer can reuse.
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { observeAllocations } from '../../base/bytes.ts';
+import { mallocTrim } from './idle-memory.ts';
 import { memoryLimits } from './memory-limits.ts';
 
 /** Reading the heap's statistics for every buffer would cost too much. */
@@ -27,9 +29,10 @@ export interface BufferHeap {
   /** The memory of all buffers that have not been freed. */
   bufferBytes(): number;
   collectYoung(): void;
+  /** Returns the memory of all dropped buffers to the operating system. */
   collectAll(): void;
-  /** Whether the process is near its limit, largely because of buffers. */
-  isNearLimit(bufferBytes: number): boolean;
+  /** Whether the process is near its limit once it has allocated this much more. */
+  isNearLimit(addedBytes: number): boolean;
   monotonicMs(): number;
 }
 
@@ -42,11 +45,13 @@ export function youngBufferCollector(heap: BufferHeap): (bytes: number) => void 
     uncheckedBytes += bytes;
     if (uncheckedBytes < CHECK_BYTES) return;
     uncheckedBytes = 0;
+    // The next check would come too late for a buffer of this size.
+    if (bytes >= GROWTH_BYTES && heap.isNearLimit(bytes)) return heap.collectAll();
     const bufferBytes = heap.bufferBytes();
     lowestBytes = Math.min(lowestBytes, bufferBytes);
     if (bufferBytes - lowestBytes < GROWTH_BYTES) return;
     const startMs = heap.monotonicMs();
-    if (startMs >= nextFullMs && heap.isNearLimit(bufferBytes)) {
+    if (startMs >= nextFullMs && heap.isNearLimit(bytes)) {
       heap.collectAll();
       const endMs = heap.monotonicMs();
       nextFullMs = endMs + FULL_PAUSE_FACTOR * (endMs - startMs);
@@ -61,13 +66,26 @@ type Collect = (options?: { type: 'minor' }) => void;
 export function collectYoungBuffers(): void {
   let collect: Collect | undefined;
   const { totalBytes } = memoryLimits();
+  const bufferBytes = (): number => getHeapStatistics().external_memory;
+  const collectYoung = (): void => (collect ??= exposedCollect())({ type: 'minor' });
+  let trim: (() => void) | undefined;
+  void mallocTrim().then(
+    (found) => (trim = found),
+    () => {},
+  );
   observeAllocations(
     youngBufferCollector({
-      bufferBytes: () => getHeapStatistics().external_memory,
-      collectYoung: () => (collect ??= exposedCollect())({ type: 'minor' }),
-      collectAll: () => (collect ??= exposedCollect())(),
-      isNearLimit: (bufferBytes) =>
-        bufferBytes > totalBytes / 4 && process.memoryUsage.rss() > totalBytes - NEAR_LIMIT_BYTES,
+      bufferBytes,
+      collectYoung,
+      collectAll: () => {
+        // A heap that is full of keys takes long to mark, and has few buffers to free.
+        if (bufferBytes() > totalBytes / 8) (collect ??= exposedCollect())();
+        // This also waits for the thread that frees the buffers.
+        collectYoung();
+        trim?.();
+      },
+      isNearLimit: (addedBytes) =>
+        process.memoryUsage.rss() + addedBytes > totalBytes - NEAR_LIMIT_BYTES,
       monotonicMs: () => performance.now(),
     }),
   );

@@ -1,6 +1,7 @@
 // The sending side of a call: encodes messages, charges them to the connection's budget and queues
 // them on the stream. It is a base class instead of a separate object to save an allocation per
 // call.
+import { reportAllocation } from '../../base/bytes.ts';
 import { MessageBlock, writeMessagePrefix, type ResponseStream } from '../../base/call.ts';
 import type { ClientCosts } from '../../base/client-costs.ts';
 import { GrpcStatus } from '../../base/errors.ts';
@@ -137,6 +138,7 @@ export abstract class Responses implements ResponseStream<unknown> {
     this.sendHeaders();
     const { sender } = this.stream.connection;
     if (sender.canPlace(this.stream, size)) return sender.placeData(size);
+    reportAllocation(size);
     return new Writer(Buffer.allocUnsafe(size));
   }
 

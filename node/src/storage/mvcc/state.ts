@@ -1,5 +1,11 @@
 // The store's state. A restore builds a new one and swaps it in.
-import { assert, bytesFromLatin1, utf8FromText, type Slab } from '../../base/index.ts';
+import {
+  assert,
+  bytesFromLatin1,
+  reportAllocation,
+  utf8FromText,
+  type Slab,
+} from '../../base/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import { decode, Writer } from '../../wire/index.ts';
 import type { RecordWriter } from './index-records.ts';
@@ -121,6 +127,7 @@ export class StoreState {
   /** Returns a copy. */
   keyValueOf(record: number, copies?: Slab): KeyValue {
     const encoded = this.encodedOf(record);
+    if (copies === undefined) reportAllocation(encoded.length);
     return decode(KeyValue, copies?.copy(encoded) ?? new Uint8Array(encoded));
   }
 
