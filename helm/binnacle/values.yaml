@@ -157,9 +157,15 @@ platform: auto
 
 # Security context for member and job pods.
 podSecurityContext:
-  # Run pods as user and group 65532. Set to false if the platform assigns runAsUser, runAsGroup and
-  # fsGroup. On OpenShift, the platform always assigns them.
+  # Run pods as user and group 65532, unless podSpec.securityContext names others. Set to false if
+  # the platform assigns runAsUser, runAsGroup and fsGroup. On OpenShift, the platform always
+  # assigns them.
   fixedUser: true
+
+# Additional Kubernetes PodSpec fields for all pods, such as schedulerName, runtimeClassName or
+# dnsConfig. Each field of securityContext replaces the default of that field. Fields that have
+# their own key, or that Binnacle manages, are rejected.
+podSpec: {}
 
 # Scheduling of member pods.
 placement:

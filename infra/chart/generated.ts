@@ -3,6 +3,7 @@ import { clusterSchema, VERSION } from '../../node/src/cluster-config/index.ts';
 import { OWN_FLAGS, OWN_PREFIXES } from '../../node/src/cluster-config/checks.ts';
 import { NO_EFFECT } from '../../node/src/cluster-config/no-effect.ts';
 import { OTHER_CHARTS, PARENT_VALUES } from '../../node/src/cluster-config/other-charts.ts';
+import { OWN_POD_FIELDS } from '../../node/src/cluster-config/pod-spec.ts';
 import { alertsIn } from '../objects/alerts.ts';
 import { dashboard } from '../objects/dashboard.ts';
 import { canonicalJson } from '../objects/kit-json.ts';
@@ -48,6 +49,7 @@ export function generatedFiles(readme: string): Record<string, string> {
     'files/parent-values.json': `${JSON.stringify(PARENT_VALUES, null, 1)}\n`,
     'files/no-effect.json': `${JSON.stringify(NO_EFFECT, null, 1)}\n`,
     'files/own-flags.txt': ownFlags(),
+    'files/own-pod-fields.json': `${JSON.stringify(OWN_POD_FIELDS, null, 1)}\n`,
     'files/alerts.json': `${JSON.stringify(alertsIn(ALERT_PLACEHOLDERS), null, 2)}\n`,
     'files/dashboard.json': `${canonicalJson(dashboard(DASHBOARD_PLACEHOLDERS))}\n`,
     'README.md': withValues(readme),

@@ -45,6 +45,12 @@ export interface ClusterArgs {
   platform?: Input<Platform>;
   /** Security context for member and job pods. */
   podSecurityContext?: PodSecurityContextArgs;
+  /**
+   * Additional Kubernetes PodSpec fields for all pods, such as schedulerName, runtimeClassName
+   * or dnsConfig. Each field of securityContext replaces the default of that field. Fields that
+   * have their own key, or that Binnacle manages, are rejected.
+   */
+  podSpec?: Input<{ [key: string]: any }>;
   /** Scheduling of member pods. */
   placement?: PlacementArgs;
   /** PodDisruptionBudget for member pods. */
@@ -471,8 +477,9 @@ export type Platform = (typeof Platform)[keyof typeof Platform];
 /** Security context for member and job pods. */
 export interface PodSecurityContextArgs {
   /**
-   * Run pods as user and group 65532. Set to false if the platform assigns runAsUser,
-   * runAsGroup and fsGroup. On OpenShift, the platform always assigns them. Default: true.
+   * Run pods as user and group 65532, unless podSpec.securityContext names others. Set to false
+   * if the platform assigns runAsUser, runAsGroup and fsGroup. On OpenShift, the platform
+   * always assigns them. Default: true.
    */
   fixedUser?: Input<boolean>;
 }

@@ -7,6 +7,7 @@ import {
   type ClusterConfig,
   type ClusterConfigInput,
 } from '../../node/src/cluster-config/index.ts';
+import { OWN_POD_FIELDS } from '../../node/src/cluster-config/pod-spec.ts';
 import { clusterObjects, type Manifest } from './index.ts';
 import { imageCheckJob } from './jobs.ts';
 import type { PodTemplate } from './manifest.ts';
@@ -77,7 +78,7 @@ test.each<[string, (pod: Pod) => unknown]>([
     'meets the restricted profile',
     ({ spec: { securityContext: pod }, main: { securityContext: own } }) =>
       pod?.runAsNonRoot &&
-      pod.seccompProfile?.type === 'RuntimeDefault' &&
+      ['RuntimeDefault', 'Localhost'].includes(pod.seccompProfile?.type ?? '') &&
       own?.allowPrivilegeEscalation === false &&
       own.readOnlyRootFilesystem &&
       own.capabilities?.drop?.[0] === 'ALL',
@@ -109,6 +110,25 @@ test('every pod takes the priority, the node selector and the tolerations', () =
   );
 });
 
+test('every pod takes podSpec, and keeps the rest of its security context', () => {
+  const podSpec = { schedulerName: 'packing', securityContext: { runAsUser: 1001, fsGroup: 0 } };
+  expectAll(
+    podsWith(() => ({ podSpec })),
+    ({ spec: { schedulerName, securityContext } }) =>
+      schedulerName === 'packing' &&
+      securityContext?.runAsUser === 1001 &&
+      securityContext.fsGroup === 0 &&
+      securityContext.runAsNonRoot,
+  );
+});
+
+test('podSpec rejects every field that the kit sets, except securityContext', () => {
+  const fields = new Set(
+    podsWith(() => ({ podSpec: {} })).flatMap(({ spec }) => Object.keys(spec)),
+  );
+  expect([...fields].filter((field) => !(field in OWN_POD_FIELDS))).toEqual(['securityContext']);
+});
+
 test('three settings let every pod meet a LimitRange and a ResourceQuota', () => {
   const resources = {
     requests: { cpu: '700m', memory: '700Mi' },
@@ -131,7 +151,7 @@ test('three settings let every pod meet a LimitRange and a ResourceQuota', () =>
 
 test('no pod names a user or group on OpenShift, or has anti-affinity on Autopilot', () => {
   expectAll(
-    podsWith(() => ({ platform: 'openshift' })),
+    podsWith(() => ({ platform: 'openshift', podSpec: {} })),
     ({ spec }) => !/runAsUser|runAsGroup|"fsGroup"/.test(JSON.stringify(spec.securityContext)),
   );
   expectAll(

@@ -54,7 +54,9 @@ const POD_SECURITY: PodSecurityContext = {
 
 function podSecurity({ config }: ClusterSetup): PodSecurityContext {
   const isFixed = config.podSecurityContext.fixedUser && config.platform !== 'openshift';
-  return { ...POD_SECURITY, ...(isFixed ? FIXED_USER : {}) };
+  // The configuration's checks ensure a mapping, and the API server validates its fields.
+  const chosen = config.podSpec['securityContext'] as PodSecurityContext | undefined;
+  return { ...POD_SECURITY, ...(isFixed ? FIXED_USER : {}), ...chosen };
 }
 
 /**
@@ -114,6 +116,7 @@ export function podSpec(
 ): Omit<PodSpec, 'containers'> {
   const { image, placement, extraVolumes } = setup.config;
   return {
+    ...setup.config.podSpec,
     serviceAccountName,
     automountServiceAccountToken: true,
     enableServiceLinks: false,

@@ -16,6 +16,7 @@ node/src/cluster-config/checks.ts.
       (include "binnacle.checkSecondary" . | fromJsonArray)
       (include "binnacle.checkBootstrap" . | fromJsonArray)
       (include "binnacle.checkPods" . | fromJsonArray)
+      (include "binnacle.checkPodSpec" . | fromJsonArray)
       (include "binnacle.checkAudit" . | fromJsonArray)
       (include "binnacle.checkAdditions" . | fromJsonArray) }}
 {{- with $found }}

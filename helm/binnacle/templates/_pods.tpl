@@ -1,19 +1,33 @@
 {{- /* The definition that every pod is built from. */}}
 
-{{- /* The restricted Pod Security profile. */}}
-{{- define "binnacle.podSecurity" -}}
-securityContext:
-  runAsNonRoot: true
-  {{- if and
-        .Values.podSecurityContext.fixedUser
-        (ne (include "binnacle.platform" .) "openshift") }}
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  {{- end }}
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile:
-    type: RuntimeDefault
+{{- /* A map without its null values, at any depth, as JSON. */}}
+{{- define "binnacle.withoutNulls" -}}
+{{- $kept := dict }}
+{{- range $key, $value := . }}
+{{- if kindIs "map" $value }}
+{{- $_ := set $kept $key (include "binnacle.withoutNulls" $value | fromJson) }}
+{{- else if not (kindIs "invalid" $value) }}
+{{- $_ := set $kept $key $value }}
+{{- end }}
+{{- end }}
+{{- toJson $kept }}
+{{- end }}
+
+{{- /* podSpec, with its securityContext merged over the restricted Pod Security profile. */}}
+{{- define "binnacle.podFields" -}}
+{{- $context := dict
+      "runAsNonRoot" true
+      "fsGroupChangePolicy" "OnRootMismatch"
+      "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- if and .Values.podSecurityContext.fixedUser (ne (include "binnacle.platform" .) "openshift") }}
+{{- range list "runAsUser" "runAsGroup" "fsGroup" }}{{ $_ := set $context . 65532 }}{{ end }}
+{{- end }}
+{{- $fields := include "binnacle.withoutNulls" .Values.podSpec | fromJson }}
+{{- /* binnacle.checkPodSpec reports any other type, but may run after this template. */}}
+{{- if kindIs "map" $fields.securityContext }}
+{{- range $field, $value := $fields.securityContext }}{{ $_ := set $context $field $value }}{{ end }}
+{{- end }}
+{{- set $fields "securityContext" $context | toYaml }}
 {{- end }}
 
 {{- /* A pod spec without its containers and volumes. (list $ SERVICEACCOUNT) */}}
@@ -22,7 +36,7 @@ securityContext:
 serviceAccountName: {{ index . 1 | quote }}
 automountServiceAccountToken: true
 enableServiceLinks: false
-{{ include "binnacle.podSecurity" $root }}
+{{ include "binnacle.podFields" $root }}
 {{- with include "binnacle.pullSecrets" $root | fromJsonArray }}
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}

@@ -197,6 +197,25 @@ const SINGLE: readonly Input[] = [
     },
   },
   { placement: { leaderZones: ['eu-central-1a', '2'] } },
+  {
+    podSpec: {
+      securityContext: { runAsUser: 1001, runAsGroup: 0, fsGroup: 1_000_680_000 },
+      schedulerName: 'packing',
+      runtimeClassName: 'gvisor',
+      dnsConfig: { options: [{ name: 'ndots', value: '2' }] },
+      hostUsers: false,
+    },
+    backup: { enabled: true },
+  },
+  {
+    podSpec: {
+      securityContext: {
+        fsGroup: 1001,
+        seccompProfile: { type: 'Localhost', localhostProfile: 'binnacle.json' },
+      },
+    },
+    podSecurityContext: { fixedUser: false },
+  },
   { placement: { affinity: AFFINITY, priorityClassName: 'high' } },
   { placement: { topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'DoNotSchedule' } },
   { members: 5, disruptionBudget: { maxUnavailable: 2 } },

@@ -5,6 +5,7 @@ import { clientProblems, clientWarnings } from './client-checks.ts';
 import { portClash } from './local.ts';
 import { service as serviceShape } from './network.ts';
 import { noEffectWarnings } from './no-effect.ts';
+import { podSpecProblems } from './pod-spec.ts';
 import { autoMemory, quantityValue, quotaBytes } from './quantity.ts';
 import { memberResources, quotaSteps } from './sizing.ts';
 import { retentionProblem } from './store.ts';
@@ -118,6 +119,7 @@ export function contradictions(config: ClusterConfig, namespace = ''): Finding[]
     ...requestsAboveLimits(['resources'], memberResources(config)),
     ...requestsAboveLimits(['reconcile', 'resources'], config.reconcile.resources),
     ...requestsAboveLimits(['backup', 'resources'], backup.resources),
+    ...podSpecProblems(config.podSpec),
     ...config.extraVolumes.flatMap(volumeProblems),
     ...config.extraFlags.flatMap(flagProblems),
   ];

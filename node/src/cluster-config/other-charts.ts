@@ -4,19 +4,35 @@
 const all = (keys: readonly string[], advice: string): Readonly<Record<string, string>> =>
   Object.fromEntries(keys.map((key) => [key, advice]));
 
+const POD_FIELDS = [
+  'dnsConfig',
+  'dnsPolicy',
+  'hostAliases',
+  'runtimeClassName',
+  'schedulerName',
+  'shareProcessNamespace',
+];
+
+const SECURITY_FIELDS = [
+  'fsGroup',
+  'fsGroupChangePolicy',
+  'runAsGroup',
+  'runAsUser',
+  'supplementalGroups',
+  'sysctls',
+];
+
 export const OTHER_CHARTS: Readonly<Record<string, string>> = {
   ...all(
-    [
-      'command',
-      'diagnosticMode',
-      'hostAliases',
-      'lifecycleHooks',
-      'maxProcs',
-      'runtimeClassName',
-      'schedulerName',
-      'shareProcessNamespace',
-    ],
+    ['command', 'diagnosticMode', 'lifecycleHooks', 'maxProcs'],
     'remove it; there is no equivalent',
+  ),
+  ...Object.fromEntries(POD_FIELDS.map((field) => [field, `use podSpec.${field}`])),
+  ...Object.fromEntries(
+    SECURITY_FIELDS.map((field) => [
+      `podSecurityContext.${field}`,
+      `use podSpec.securityContext.${field}`,
+    ]),
   ),
   ...all(
     [
@@ -56,24 +72,11 @@ export const OTHER_CHARTS: Readonly<Record<string, string>> = {
     'remove it, or add your own Service in extraDeploy',
   ),
   ...all(
-    [
-      'containerSecurityContext',
-      'podSecurityContext.fsGroupChangePolicy',
-      'podSecurityContext.supplementalGroups',
-      'podSecurityContext.sysctls',
-      'securityContext',
-    ],
-    'remove it; pods use the restricted Pod Security profile',
+    ['containerSecurityContext', 'securityContext'],
+    'use podSpec.securityContext for the user and group; containers use the restricted Pod Security profile',
   ),
-  ...all(
-    [
-      'podSecurityContext.enabled',
-      'podSecurityContext.fsGroup',
-      'podSecurityContext.runAsGroup',
-      'podSecurityContext.runAsUser',
-    ],
+  'podSecurityContext.enabled':
     'use podSecurityContext.fixedUser: false if the platform assigns user IDs',
-  ),
   ...all(
     ['networkPolicy.allowExternalEgress', 'networkPolicy.extraEgress'],
     'use networkPolicy.egress',

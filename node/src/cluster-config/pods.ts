@@ -151,7 +151,7 @@ export const podSecurityContext = section({
   fixedUser: flag()
     .default(true)
     .describe(
-      'Run pods as user and group 65532. Set to false if the platform assigns runAsUser, runAsGroup and fsGroup. On OpenShift, the platform always assigns them.',
+      'Run pods as user and group 65532, unless podSpec.securityContext names others. Set to false if the platform assigns runAsUser, runAsGroup and fsGroup. On OpenShift, the platform always assigns them.',
     ),
 });
 

@@ -20,6 +20,7 @@ import { flag, section, structural, text, wholeNumber } from './fields.ts';
 import { local } from './local.ts';
 import { monitoring } from './monitoring.ts';
 import { memberServices, networkPolicy, service } from './network.ts';
+import { podSpec } from './pod-spec.ts';
 import {
   disruptionBudget,
   image,
@@ -70,6 +71,7 @@ export const clusterShape = section({
   podSecurityContext: podSecurityContext
     .prefault({})
     .describe('Security context for member and job pods.'),
+  podSpec,
   placement: placement.prefault({}).describe('Scheduling of member pods.'),
   disruptionBudget: disruptionBudget.prefault({}).describe('PodDisruptionBudget for member pods.'),
   service: service.prefault({}).describe('The client Service.'),
