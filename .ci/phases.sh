@@ -5,9 +5,10 @@
 # It runs at low priority during earlier phases, so it must not write to the checkout.
 
 DEFAULT_PHASES=(
-  unit unit-rest e2e pulumi processes conformance clients robustness kubeadm compat simulation fuzz
+  unit unit-rest e2e pulumi processes memory conformance clients robustness kubeadm compat
+  simulation fuzz
 )
-SLOW_PHASES=(extra bench kubernetes certificates image package manual tutorial)
+SLOW_PHASES=(extra memory-extra bench kubernetes certificates image package manual tutorial)
 # These phases are deterministic, so they can run at idle priority while other phases wait for their
 # members.
 IDLE_PHASES=(simulation fuzz)
@@ -129,6 +130,16 @@ phase_processes() { npm run test:integration; }
 prepare_extra() { prepare_processes; }
 
 phase_extra() { npm exec -- node images/npm/as-installed.ts vitest run --project extra; }
+
+memory_seeds() {
+  require_root "creating a memory cgroup"
+  as_root npm run --silent test:memory -- "$@"
+}
+
+phase_memory() { memory_seeds; }
+
+# Each kind of data, at both limits.
+phase_memory-extra() { memory_seeds --seed 3 --seeds 28; }
 
 prepare_conformance() {
   require_go

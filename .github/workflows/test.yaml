@@ -44,7 +44,9 @@ jobs:
         phases:
           - unit unit-rest simulation fuzz
           - processes
+          - memory
           - extra
+          - memory-extra
           - conformance robustness
           - clients
           - compat package
@@ -59,6 +61,7 @@ jobs:
         exclude:
           - phases: ${{ github.event_name != 'schedule' && 'bench' || '' }}
           - phases: ${{ github.event_name != 'schedule' && 'extra' || '' }}
+          - phases: ${{ github.event_name != 'schedule' && 'memory-extra' || '' }}
     steps:
       - uses: actions/checkout@v5
         with:

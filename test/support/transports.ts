@@ -92,5 +92,7 @@ export class Transports implements Disposable {
 }
 
 /** Maps `/etcdserverpb.Lease/LeaseGrant` to `/v3/lease/grant`. */
-const routeOf = (path: string): string =>
-  `/v3/${path.slice(path.lastIndexOf('.') + 1).toLowerCase()}`.replace('lease/lease', 'lease/');
+export const routeOf = (path: string): string =>
+  `/v3/${path.slice(path.lastIndexOf('.') + 1).toLowerCase()}`
+    .replace('lease/lease', 'lease/')
+    .replace('watch/watch', 'watch');

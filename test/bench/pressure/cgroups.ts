@@ -21,6 +21,9 @@ export function limitMemory(bytes: number): Disposable & { readonly command: str
   const group = join(ROOT, isUnified ? '' : `memory${own}`, `binnacle-bench-${process.pid}`);
   mkdirSync(group);
   writeFileSync(join(group, isUnified ? 'memory.max' : 'memory.limit_in_bytes'), String(bytes));
+  // Pods have no swap, which would hide an excess.
+  const swap = join(group, isUnified ? 'memory.swap.max' : 'memory.memsw.limit_in_bytes');
+  if (existsSync(swap)) writeFileSync(swap, String(isUnified ? 0 : bytes));
   return {
     command: ['sh', '-c', 'echo $$ >"$0" && exec "$@"', join(group, 'cgroup.procs')],
     [Symbol.dispose]: () => rmdirSync(group),
