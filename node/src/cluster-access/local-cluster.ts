@@ -1,6 +1,6 @@
 // Reads the connection settings of a local cluster (`npm start`) from its state file; see
 // node/src/local/state.ts.
-import { readFile, realpath } from 'node:fs/promises';
+import { lstat, readFile, realpath } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { codeOf, messageOf } from '../base/index.ts';
@@ -28,6 +28,8 @@ export async function localCluster(directory: string): Promise<ClusterAccess | u
     text = await readFile(file, 'utf8');
   } catch (error) {
     if (['ENOENT', 'ENOTDIR'].includes(codeOf(error) ?? '')) return undefined;
+    // A pod with another user than the image's starts in a directory that it cannot search.
+    if ((await lstat(root).then(() => undefined, codeOf)) === 'EACCES') return undefined;
     throw new Error(`cannot read ${file}: ${messageOf(error)}`, { cause: error });
   }
   const state = parse(text, file);
