@@ -3,6 +3,7 @@ import { generateKeyPairSync, webcrypto } from 'node:crypto';
 import { beforeEach, expect, it } from 'vitest';
 import { CONFIG_MAPS, SECRETS, type Secret } from '../kubernetes/index.ts';
 import { act } from './act.ts';
+import { readableCertificates } from './certificates.ts';
 import { ROLES } from './names.ts';
 import { testKit } from './testing/kit.ts';
 import { DAY_MS, GRACE_MS, Planner, kinds } from './testing/planner.ts';
@@ -200,4 +201,32 @@ it('counts the clients’ grace period from the write', async () => {
   expect(step.action.kind).toBe('announce-old-ca');
   expect(step.notBefore).toEqual(new Date(planner.nowMs - 1000 + GRACE_MS));
   expect(step.gate?.trusts?.peer.length).toBe(2);
+});
+
+it.each([
+  ['both CAs', 90],
+  ['only the next CA', 3650],
+])('issues valid certificates if %s expired at any step of a rotation', async (_, firstDays) => {
+  const lifetimes = { caLifetimeDays: 90, certificateLifetimeDays: 30 };
+  const kit = testKit({ ...lifetimes, caGeneration: 2 });
+  for (let steps = 1, isOver = false; !isOver; steps++) {
+    planner = new Planner();
+    await planner.untilDone(testKit({ ...lifetimes, caLifetimeDays: firstDays }));
+    planner.bootstrap();
+    for (let step = 0; step < steps && !isOver; step++) {
+      const [{ action }, snapshot] = await planner.look(kit);
+      isOver = action.kind === 'done';
+      if (!isOver) await act({ api: planner.api, kit, snapshot, now: planner.now }, action);
+    }
+    planner.nowMs += 100 * DAY_MS;
+    await planner.untilDone(kit);
+    expect(await planner.next(kit), `after ${steps} steps`).toBe('done');
+    for (const role of ROLES) {
+      const entry = (key: string) =>
+        readableCertificates(planner.entry(`binnacle-${role}-tls`, key));
+      const [leaf] = entry('tls.crt');
+      expect(leaf!.validToDate.getTime()).toBeGreaterThan(planner.nowMs);
+      expect(entry('ca.crt').map((ca) => leaf!.verify(ca.publicKey))).toEqual([true]);
+    }
+  }
 });

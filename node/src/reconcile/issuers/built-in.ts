@@ -23,6 +23,8 @@ export function builtInOffer(input: PlanInput): Offer | Action {
   const { current, next } = authority;
   if (next !== undefined && !canIssue(next.pair))
     return createNext(input, current, 'the key of the next CA is corrupt');
+  if (casOf(next?.pair).some((ca) => ca.validToDate <= now))
+    return createNext(input, current, 'the next CA expired before the rotation completed');
   if (next === undefined) {
     const reason = reasonToRotate(input, authority);
     if (reason !== undefined) return createNext(input, current, reason);

@@ -72,6 +72,24 @@ test.each<[Role, string[], string]>([
   expect([await reconciled(), isDeployed(role)]).toEqual(['UpToDate: valid', true]);
 });
 
+test('a client renewal with another common name is deployed, and reported', async () => {
+  await install();
+  const wanted = { ...wantedLeaves(KIT).client, commonName: 'etcd-admin' };
+  const pair = await issueLeaf(await readAuthority(ca), wanted, planner.now);
+  putLeaf(planner.api, 'my-client', pair, ca.certificate);
+  const { observed } = await observe(planner.api, KIT, planner.now);
+  expect((await reviewCertificates(planner.api, KIT, observed, planner.now)).remarks).toEqual([
+    { level: 'warning', message: expect.stringContaining('"etcd-admin" instead of "root"') },
+  ]);
+  expect([await reconciled(), isDeployed('client')]).toEqual([
+    expect.stringMatching(/^UpToDate: valid\nSecret my-client .* common name "etcd-admin"\. /),
+    true,
+  ]);
+  expect(await reconciled({ ...KIT, tls: { ...KIT.tls, mode: 'server' } })).toBe('UpToDate: valid');
+  await provide('client');
+  expect(await reconciled()).toBe('UpToDate: valid');
+});
+
 test('a rejected certificate keeps its CA while the others change theirs', async () => {
   await install();
   const old = ca.certificate;

@@ -9,6 +9,7 @@ import { keyMatches, neededFor, problemOf } from '../checks.ts';
 import { ROLES, podName, secretNames, sourceNames, type Role } from '../names.ts';
 import { unlessForbidden, type Api } from '../objects.ts';
 import type { Observed, Rejection } from '../step.ts';
+import { clientUserRemarks } from './client-user.ts';
 import { flawsOf, flawsText, requiredLeaf, type Cluster, type Flaw } from './flaws.ts';
 import { alsoTrustedWith, casOf, providedProblem } from './supplied.ts';
 
@@ -61,7 +62,7 @@ export async function reviewCertificates(
   );
   return {
     rejections: reviews.flatMap(({ rejections }) => rejections),
-    remarks: reviews.flatMap(({ remarks }) => remarks),
+    remarks: [...reviews.flatMap(({ remarks }) => remarks), ...clientUserRemarks(kit, observed)],
   };
 }
 
