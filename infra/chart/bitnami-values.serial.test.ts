@@ -1,5 +1,6 @@
 // As a subchart, the chart honors each of Bitnami's values or lists it in the notes.
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { VERSION } from '../../node/src/cluster-config/index.ts';
 import { OTHER_CHARTS, PARENT_VALUES } from '../../node/src/cluster-config/other-charts.ts';
 import { needsHelm, type Values } from './testing/helm.ts';
 import { ParentChart } from './testing/parent.ts';
@@ -101,7 +102,8 @@ describe('a value of Bitnami’s chart', () => {
     [{ persistence: { storageClass: 'a' }, global: { storageClass: 'b' } }, 'takes precedence'],
     [{ service: { port: 2379, ports: { client: 1 } } }, 'service.ports.client: is ignored'],
     [{ service: { externalTrafficPolicy: 'Cluster', loadBalancerClass: '' } }, 'has no effect'],
-    [{ image: { tag: '3.5.9-debian-11-r1' } }, 'they name an image of etcd'],
+    [{ image: { tag: '3.5.9-debian-11-r1' } }, 'image.tag: is ignored'],
+    [{ image: { repository: 'bitnami/etcd' } }, 'they name an image of etcd'],
     [{ podAnnotations: { a: '{{ .Release.Name }}' } }, 'podAnnotations: is used as written'],
     [variable('ETCD_SNAPSHOT_COUNT', '9'), 'ETCD_SNAPSHOT_COUNT is ignored: use extraEnv'],
     [variable('ETCD_LISTEN_PEER_URLS', 'x'), 'is ignored: remove it; Binnacle manages'],
@@ -153,4 +155,21 @@ it('tells a parent’s own key from a typo by its value', async () => {
   const { warnings } = await parent.render(own);
   expect(warnings).toContain('sidecar: unknown key; did you mean sidecars?');
   await expect(parent.render({ storge: { size: '9Gi' } })).rejects.toThrow('did you mean storage?');
+});
+
+const DIGEST = `sha256:${'7'.repeat(64)}`;
+
+it.for([
+  [{ repository: 'team/store', digest: DIGEST }, `example.com/team/store@${DIGEST}`],
+  [{ digest: DIGEST }, `example.com/binnacle@${DIGEST}`],
+  [{ repository: 'team/binnacle-etcd' }, `example.com/team/binnacle-etcd:${VERSION}`],
+  [{ registry: 'docker.io', repository: 'team/binnacle' }, `docker.io/team/binnacle:${VERSION}`],
+  [{ registry: 'docker.io' }, `localhost/binnacle:${VERSION}`],
+  [{ repository: 'bitnami/etcd', digest: DIGEST }, `example.com/binnacle:${VERSION}`],
+  [{ repository: 'mirror/bitnami-etcd', digest: DIGEST }, `example.com/binnacle:${VERSION}`],
+] as const)("with Bitnami's tag, the image values %j give %s", async ([image, expected]) => {
+  const { set } = await parent.render({
+    image: { registry: 'example.com', tag: '3.5.18-debian-12-r5', ...image },
+  });
+  expect(set.spec.template.spec?.containers[0]?.image).toBe(expected);
 });

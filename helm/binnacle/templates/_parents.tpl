@@ -176,17 +176,36 @@ them for Service types that they do not apply to.
 {{- end }}
 {{- end }}
 
-{{- /* Drops image values that name an image of etcd, which cannot run the members. */}}
+{{- /*
+Drops image values that name an image of etcd, which cannot run the members. Bitnami's tag often
+remains from the parent's defaults after the user has chosen a repository or a digest, so that tag
+alone does not discard them.
+*/}}
 {{- define "binnacle.takeImage" -}}
 {{- $image := .Values.image | default dict }}
-{{- if or
-      (hasSuffix "/etcd" (toString $image.repository))
-      (regexMatch `^3\.[0-9.]+-debian-` (toString $image.tag)) }}
-{{- $own := omit $image "repository" "tag" "digest" }}
-{{- $isDockerHub := eq (toString $own.registry) "docker.io" }}
-{{- $_ := set .Values "image" ($isDockerHub | ternary (omit $own "registry") $own) }}
+{{- $repository := $image.repository | default "binnacle" | toString }}
+{{- $hasEtcdTag := regexMatch `^3\.[0-9.]+-debian-` (toString $image.tag) }}
+{{- $isMirror := and
+      $hasEtcdTag (hasSuffix "etcd" $repository) (not (contains "binnacle" (base $repository))) }}
+{{- $own := $image }}
+{{- if or (hasSuffix "/etcd" $repository) $isMirror }}
+{{- $own = omit $image "repository" "tag" "digest" }}
 {{- include "binnacle.warn" (list .
       "image.repository, image.tag, image.digest: are ignored, because they name an image of etcd; use image.registry, or set all of them for an image of Binnacle") }}
+{{- else if $hasEtcdTag }}
+{{- $own = omit $image "tag" }}
+{{- if not $image.digest }}
+{{- include "binnacle.warn" (list .
+      "image.tag: is ignored, because it is a tag of Bitnami's etcd; the chart's version is used, unless you set another tag or image.digest") }}
+{{- end }}
+{{- end }}
+{{- if ne (len $own) (len $image) }}
+{{- /* The parent's docker.io is etcd's registry, unless the user chose a repository. */}}
+{{- $isDefault := eq (toString ($own.repository | default "binnacle")) "binnacle" }}
+{{- if and $isDefault (eq (toString $own.registry) "docker.io") }}
+{{- $own = omit $own "registry" }}
+{{- end }}
+{{- $_ := set .Values "image" $own }}
 {{- end }}
 {{- end }}
 
