@@ -16,6 +16,8 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'disaster-recovery#clone-a-cluster',
     'migrate-from-bitnami#migrate-from-bitnamis-etcd-chart/4',
   ],
+  [PULUMI]: ['migrate-from-bitnami#prepare-a-pulumi-stack'],
+  "needs Bitnami's chart and image": ['migrate-from-bitnami#disable-the-prestop-hook'],
   'runs the tests themselves': ['README#quick-start/3'],
   'needs packed archives, a Git host and a registry; the package phase tests the installations': [
     'README#install',

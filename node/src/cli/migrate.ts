@@ -57,10 +57,10 @@ function jsonOf(status: MigrationResponse) {
 }
 
 function memberTable({ members }: MigrationResponse): string {
-  const rows = members.map(({ id, name, version, keepsClusterVersion }) =>
+  const rows = members.map(({ id, name, version, keepsClusterVersion, peerUrls }) =>
     version === ''
-      ? [formatId(id), name, 'unreachable', '']
-      : [formatId(id), name, version, String(keepsClusterVersion)],
+      ? [formatId(id), name, 'unreachable', '', peerUrls.join(',')]
+      : [formatId(id), name, version, String(keepsClusterVersion), peerUrls.join(',')],
   );
-  return drawTable(['id', 'name', 'server version', 'keeps cluster version'], rows);
+  return drawTable(['id', 'name', 'server version', 'keeps cluster version', 'peer addrs'], rows);
 }

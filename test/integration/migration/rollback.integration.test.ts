@@ -67,9 +67,9 @@ test.for(variants(['3.5', '3.6']))(
     await client.auth.enable();
     using root = mixed.client(ROOT);
     const leaseId = await useEveryFeature(mixed, root);
-    expect((await mixed.run('doctor', AS_ROOT)).stdout).toContain(
-      `Cluster version: ${version}, reversible`,
-    );
+    const { stdout: report } = await mixed.run('doctor', AS_ROOT);
+    expect(report).toContain(`Cluster version: ${version}, reversible`);
+    expect(report).toContain('if etcd runs without peer TLS');
 
     // Killed, so that etcd has to replay what Binnacle wrote to the log.
     await Promise.all(mixed.cluster.members.slice(1).map((member) => member.kill()));

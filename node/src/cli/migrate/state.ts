@@ -27,8 +27,22 @@ export function migrationSummary(status: MigrationStatus): string {
     case 'finalized':
       return `${version}, finalized. An older etcd starts only after a downgrade`;
     case 'reversible':
-      return `${version}, reversible. You can roll back to etcd ${version} until you run \`binnacle migrate finalize\``;
+      return `${version}, reversible. You can roll back to etcd ${version} until you run \`binnacle migrate finalize\`${peerTlsCondition(status)}`;
     case 'upgrading':
       return `${version}, upgrading to ${majorMinor(status.finalVersion)} once all members support it. To be able to roll back, set --keep-cluster-version`;
   }
+}
+
+/**
+ * etcd dials the stored peer URLs, whatever its flags say. The TLS mode rewrites their scheme, so
+ * etcd's original settings may no longer match them.
+ */
+function peerTlsCondition({ members }: MigrationStatus): string {
+  const urls = members.flatMap(({ peerUrls }) => peerUrls);
+  const secure = urls.filter((url) => /^(https|unixs):/.test(url));
+  if (urls.length === 0) return '';
+  if (secure.length === 0) return ', if etcd runs without peer TLS: the stored peer URLs have none';
+  if (secure.length === urls.length)
+    return ', if etcd runs with peer TLS: the stored peer URLs require it';
+  return ', if each etcd listens on its stored peer URL: only some of them use TLS';
 }

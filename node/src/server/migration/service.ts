@@ -39,7 +39,7 @@ async function statusOf(member: Member, calls: PeerCalls): Promise<MigrationResp
     membership.list().map(async ({ id, name, peerUrls }) => {
       const found = id === localId ? localVersion(member) : await calls.version(peerUrls);
       const { implemented: version = '', keepsClusterVersion = false } = found ?? {};
-      return { id, name, version, keepsClusterVersion };
+      return { id, name, version, keepsClusterVersion, peerUrls: [...peerUrls] };
     }),
   );
   return {

@@ -52,6 +52,7 @@ export const JSON_FIELDS: Readonly<Record<string, readonly JsonField[]>> = {
     { number: 2, name: 'name', kind: 'string' },
     { number: 3, name: 'version', kind: 'string' },
     { number: 4, name: 'keeps_cluster_version', kind: 'bool' },
+    { number: 5, name: 'peer_urls', kind: 'string', repeated: true },
   ],
   'binnacle.MigrationRequest': [],
   'binnacle.MigrationResponse': [

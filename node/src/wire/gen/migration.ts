@@ -120,12 +120,13 @@ export interface MigrationMember {
   name: string;
   version: string;
   keepsClusterVersion: boolean;
+  peerUrls: string[];
 }
 
 export const MigrationMember: Codec<MigrationMember> = {
   name: 'binnacle.MigrationMember',
   create(init) {
-    const m: MigrationMember = { id: 0n, name: '', version: '', keepsClusterVersion: false };
+    const m: MigrationMember = { id: 0n, name: '', version: '', keepsClusterVersion: false, peerUrls: [] };
     return init === undefined ? m : Object.assign(m, init);
   },
   sizeOf(m) {
@@ -134,6 +135,7 @@ export const MigrationMember: Codec<MigrationMember> = {
     if (m.name !== '') n += 1 + stringSize(m.name);
     if (m.version !== '') n += 1 + stringSize(m.version);
     if (m.keepsClusterVersion !== false) n += 1 + 1;
+    for (const v of m.peerUrls) n += 1 + stringSize(v);
     return n;
   },
   write(m, w) {
@@ -153,12 +155,17 @@ export const MigrationMember: Codec<MigrationMember> = {
       w.varint(32);
       w.bool(m.keepsClusterVersion);
     }
+    for (const v of m.peerUrls) {
+      w.varint(42);
+      w.string(v);
+    }
   },
   read(r, end) {
     let id_: bigint = 0n;
     let name_: string = '';
     let version_: string = '';
     let keepsClusterVersion_: boolean = false;
+    const peerUrls_: string[] = [];
     while (r.position < end) {
       const tag = r.tag();
       switch (tag) {
@@ -174,12 +181,15 @@ export const MigrationMember: Codec<MigrationMember> = {
         case 32:
           keepsClusterVersion_ = r.bool();
           break;
+        case 42:
+          peerUrls_.push(r.string());
+          break;
         default:
           r.skip(tag);
       }
     }
     if (r.position !== end) r.fail('field runs past its message');
-    return { id: id_, name: name_, version: version_, keepsClusterVersion: keepsClusterVersion_ };
+    return { id: id_, name: name_, version: version_, keepsClusterVersion: keepsClusterVersion_, peerUrls: peerUrls_ };
   },
 };
 
