@@ -4,7 +4,7 @@ import type { Disk } from '../../base/world.ts';
 import { HardState } from '../../wire/gen/raft.ts';
 import { Snapshot } from '../../wire/gen/record.ts';
 import { WalMismatchError } from './errors.ts';
-import { RecordType } from './format.ts';
+import { RecordType, type SegmentName } from './format.ts';
 import { SegmentReader } from './segment-reader.ts';
 import {
   type VerifiedSegments,
@@ -75,10 +75,22 @@ export async function readValidSnapshots(
   const snapshots: Snapshot[] = [];
   let commitIndex = 0;
   await readSegments(disk, directory, segments, (reader) => {
-    if (reader.type === RecordType.Snapshot) snapshots.push(decodeData(reader, Snapshot));
-    else if (reader.type === RecordType.State) commitIndex = decodeData(reader, HardState).commit;
+    if (reader.type === RecordType.State) commitIndex = decodeData(reader, HardState).commit;
+    if (reader.type !== RecordType.Snapshot) return;
+    const snapshot = decodeData(reader, Snapshot);
+    const at = segments.findIndex(({ name }) => reader.path === `${directory}/${name}`);
+    if (!isAbandoned(snapshot, segments.slice(at + 1))) snapshots.push(snapshot);
   });
   return validOf(snapshots, commitIndex);
+}
+
+/**
+ * A member that stops between the record of a received snapshot and its commit index ignores the
+ * snapshot, and may then catch up from the leader's log. A later segment that begins at or below
+ * the snapshot's index shows this. Replay would start at that segment and never see the record.
+ */
+function isAbandoned(snapshot: Snapshot, laterSegments: readonly SegmentName[]): boolean {
+  return laterSegments.some(({ index }) => index <= snapshot.index);
 }
 
 /** Sorts by index, because etcd may record a local snapshot after a newer one that it received. */
@@ -115,7 +127,8 @@ export async function readNewestSnapshot(
     sound.set(name, position);
     // Each segment starts with the previous segment's hard state, if there is one.
     commitIndex ??= lastCommit;
-    const best = validOf(snapshots, commitIndex ?? 0).at(-1);
+    const later = segments.slice(segments.indexOf(segment) + 1);
+    const best = validOf(snapshots, commitIndex ?? 0).findLast((one) => !isAbandoned(one, later));
     if (best !== undefined && best.index >= (newest?.index ?? 0)) newest = best;
     if (newest !== undefined && index <= newest.index) break;
   }
