@@ -27,8 +27,8 @@ test.each([10, 500, 5000])(
 
     const { snapshot } = await readNewestSnapshot(disk, DIRECTORY, SILENT_LOGGER);
     expect((await readValidSnapshots(disk, DIRECTORY, SILENT_LOGGER)).at(-1)).toEqual(snapshot);
-    const { entries } = await Wal.read(disk, DIRECTORY, snapshot, SILENT_LOGGER);
-    expect(entries[0].index).toBe(snapshot.index + 1);
-    expect(entries.at(-1).index).toBe(25);
+    const { entries } = await Wal.read(disk, DIRECTORY, snapshot!, SILENT_LOGGER);
+    expect(entries[0]?.index).toBe(snapshot!.index + 1);
+    expect(entries.at(-1)?.index).toBe(25);
   },
 );
