@@ -150,6 +150,7 @@ const OF_STACKS = ['namespace', 'context', 'build', 'registry'];
 
 /** Of `a=1,b.c=2`, as `--set` takes them. */
 function checkHelm(args: Words): void {
+  if (args.includes('BITNAMI_CHART')) return; // that chart has its own keys
   args.forEach((arg, i) => {
     if (/^--set(-string|-json)?$/.test(arg))
       for (const [, key = ''] of (args[i + 1] ?? '').matchAll(/(?:^|,)([\w.]+)=/g)) checkKey(key);

@@ -64,3 +64,9 @@ export const extraVolumes = object('{name: ca, configMap: {name: my-ca}}')
 export const extraVolumeMounts = object('{name: ca, mountPath: /etc/ca}')
   .default([])
   .describe('Additional volume mounts for the member and job containers.');
+
+export const podSpec = verbatim('a map of PodSpec fields, such as {schedulerName: my-scheduler}')
+  .default({})
+  .describe(
+    'Additional Kubernetes PodSpec fields for all pods, such as schedulerName, runtimeClassName or dnsConfig. Each field of securityContext replaces the default of that field. Fields that have their own key, or that Binnacle manages, are rejected.',
+  );

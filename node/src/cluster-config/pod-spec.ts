@@ -1,13 +1,6 @@
-// Kubernetes PodSpec fields that have no key of their own.
-import { when } from './backup-checks.ts';
-import type { Finding } from './checks.ts';
+// Checks podSpec, which holds the Kubernetes PodSpec fields that have no key of their own.
+import { when, type KeyProblem } from './backup-checks.ts';
 import { verbatim } from './fields.ts';
-
-export const podSpec = verbatim('a map of PodSpec fields, such as {schedulerName: my-scheduler}')
-  .default({})
-  .describe(
-    'Additional Kubernetes PodSpec fields for all pods, such as schedulerName, runtimeClassName or dnsConfig. Each field of securityContext replaces the default of that field. Fields that have their own key, or that Binnacle manages, are rejected.',
-  );
 
 const ACCOUNTS =
   'remove it; members and jobs get their own ServiceAccounts, which serviceAccount.annotations can annotate';
@@ -46,14 +39,14 @@ export const OWN_POD_FIELDS: Readonly<Record<string, string>> = {
 const isId = (value: unknown): boolean =>
   typeof value === 'number' && Number.isInteger(value) && value >= 0 && value < 2 ** 31;
 
-export function podSpecProblems(fields: Readonly<Record<string, unknown>>): Finding[] {
+export function podSpecProblems(fields: Readonly<Record<string, unknown>>): KeyProblem[] {
   const owned = Object.entries(OWN_POD_FIELDS).flatMap(([field, advice]) =>
     when(field in fields, `podSpec.${field}`, `is managed by Binnacle: ${advice}`),
   );
   return [...owned, ...securityProblems(fields['securityContext'] ?? {})];
 }
 
-function securityProblems(context: unknown): Finding[] {
+function securityProblems(context: unknown): KeyProblem[] {
   const path = 'podSpec.securityContext';
   const fields = verbatim('').safeParse(context).data;
   if (fields === undefined) return [[path, 'must be a mapping, such as {runAsUser: 1001}']];

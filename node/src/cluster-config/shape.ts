@@ -9,6 +9,7 @@ import {
   extraVolumes,
   initContainers,
   podAnnotations,
+  podSpec,
   serviceAccount,
   sidecars,
 } from './additions.ts';
@@ -20,7 +21,6 @@ import { flag, section, structural, text, wholeNumber } from './fields.ts';
 import { local } from './local.ts';
 import { monitoring } from './monitoring.ts';
 import { memberServices, networkPolicy, service } from './network.ts';
-import { podSpec } from './pod-spec.ts';
 import {
   disruptionBudget,
   image,

@@ -4,7 +4,7 @@ import type { KitFile } from '../kubernetes/index.ts';
 import { endMs, expiresSoon, firstToExpire } from '../platform/x509/path.ts';
 import { caName } from './certificates.ts';
 import { neededFor } from './checks.ts';
-import type { Remark } from './issuers/review.ts';
+import type { Remark } from './issuers/remark.ts';
 import { ROLES } from './names.ts';
 import type { Observed } from './step.ts';
 import { degraded, upToDate, type Outcome } from './task.ts';

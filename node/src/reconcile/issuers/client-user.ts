@@ -5,7 +5,7 @@ import { commonNameIn } from '../../platform/x509/names.ts';
 import { leafCertificate, type StoredLeaf } from '../certificates.ts';
 import { sourceNames, wantedLeaves } from '../names.ts';
 import type { Observed } from '../step.ts';
-import type { Remark } from './review.ts';
+import type { Remark } from './remark.ts';
 
 const userOf = (leaf: StoredLeaf) => commonNameIn(leafCertificate(leaf)?.toLegacyObject());
 

@@ -11,6 +11,7 @@ import { unlessForbidden, type Api } from '../objects.ts';
 import type { Observed, Rejection } from '../step.ts';
 import { clientUserRemarks } from './client-user.ts';
 import { flawsOf, flawsText, requiredLeaf, type Cluster, type Flaw } from './flaws.ts';
+import type { Remark } from './remark.ts';
 import { alsoTrustedWith, casOf, providedProblem } from './supplied.ts';
 
 /**
@@ -18,12 +19,6 @@ import { alsoTrustedWith, casOf, providedProblem } from './supplied.ts';
  * because it is better than none.
  */
 const LAST_RESORT_MS = 3_600_000;
-
-export interface Remark {
-  /** An error fails a deployment, a warning needs attention, and a notice is only shown. */
-  readonly level: 'error' | 'warning' | 'notice';
-  readonly message: string;
-}
 
 export interface Review {
   readonly rejections: readonly Rejection[];
