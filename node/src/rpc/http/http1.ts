@@ -11,6 +11,7 @@ import { http } from '../../platform/http.ts';
 import type { PeerInfo } from '../h2/connection.ts';
 import { CALL_BYTES, MemoryAccount } from '../memory/account.ts';
 import type { ProcessBudget } from '../memory/budget.ts';
+import { repairProbe } from './bare-newlines.ts';
 import type { HttpHandler, HttpHead, HttpRequest, HttpResponder } from './exchange.ts';
 import { type Http1Connection, Head1, Exchange1 } from './http1-exchange.ts';
 
@@ -113,8 +114,10 @@ export class Http1Front {
     this.clients.set(socket, client);
     this.keptAlive.set(socket, peer.remoteAddress);
     socket.once('close', () => this.keptAlive.delete(socket));
-    this.server.emit('connection', socket);
-    socket.resume();
+    repairProbe(socket, this.server.timeout, () => {
+      this.server.emit('connection', socket);
+      socket.resume();
+    });
     return () =>
       this.upgraded.has(socket)
         ? 'busy'
