@@ -20,7 +20,7 @@ async function main(options: Options): Promise<void> {
   const tool = chooseTool(options.tool);
   const source = sourceOf();
   process.stdout.write(`building ${options.tag} with ${tool}\n`);
-  if (options.asEtcd && !worksWithKubeadm(options.tag))
+  if (options.variant === 'etcd' && !worksWithKubeadm(options.tag))
     process.stderr.write(
       `warning: kubeadm cannot use ${options.tag}. It requires the name etcd and a version as the tag, as in REPOSITORY/etcd:${etcdImageTag()}\n`,
     );
@@ -29,7 +29,7 @@ async function main(options: Options): Promise<void> {
   const context = mkdtempSync(join(OUTPUT, 'context-'));
   const tags: string[] = [];
   try {
-    writeContext(await imageContents(options.asEtcd), {
+    writeContext(await imageContents(options.variant), {
       root: PROJECT,
       directory: context,
       sourceDateEpoch: source.epochSeconds,
@@ -69,9 +69,8 @@ const tagFor = ({ tag, architectures }: Options, architecture: Architecture): st
   architectures.length === 1 ? tag : `${tag}-${architecture}`;
 
 function archivePath(options: Options, architecture: Architecture): string {
-  const { output, architectures, asEtcd } = options;
-  if (output === undefined)
-    return join(OUTPUT, `${asEtcd ? 'etcd' : 'binnacle'}-${architecture}.tar`);
+  const { output, architectures, variant } = options;
+  if (output === undefined) return join(OUTPUT, `${variant}-${architecture}.tar`);
   const path = resolve(output);
   return architectures.length === 1 ? path : path.replace(/(\.tar)?$/, `-${architecture}.tar`);
 }
@@ -97,7 +96,9 @@ function finish(tool: Tool, tag: string, path: string): void {
 const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
 
 function nextSteps(options: Options, tags: readonly string[]): string {
-  if (options.asEtcd)
+  if (options.variant === 'bitnami')
+    return `Next: replace Bitnami's image with ${options.tag} (docs/tasks/replace-bitnami-image.md)\n`;
+  if (options.variant === 'etcd')
     return `Next: ${options.push ? '' : 'push the image with --push, or import its archive on the nodes.\n      Then '}replace etcd's image with ${options.tag} (docs/tasks/run-kubernetes.md)\n`;
   if (options.push)
     return `Pushed. To use it, set this in the configuration:\n  image: ${options.tag.replace(/^([^/]+)\/(.+):(.+)$/, '{ registry: $1, repository: $2, tag: "$3" }')}\n`;

@@ -12,6 +12,7 @@ import {
   type Plugin,
 } from 'esbuild';
 import {
+  BITNAMI_ENTRY,
   COMMAND_LINE,
   CONSOLE_PAGE,
   CTL_COMMAND,
@@ -98,6 +99,8 @@ const TARGETS = {
     interpreter: [INTERPRETER],
     plugins: [redirect(LOCAL_COMMANDS, { path: LOCAL_COMMANDS_OF_IMAGE })],
   },
+  /** A bundle of its own, so that the other images contain none of it. */
+  bitnami: { entry: BITNAMI_ENTRY, interpreter: [INTERPRETER], plugins: [] },
   /** No interpreter line, because node/bin/binnacle chooses the Node.js binary. */
   package: { entry: COMMAND_LINE, interpreter: [], plugins: [] },
 } satisfies Record<string, Target>;

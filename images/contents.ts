@@ -1,20 +1,31 @@
 // Collects the image's contents from the sources. Run as a script, it prints them as JSON.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { bundle } from './bundle.ts';
+import { CTL_PROGRAM, bundle } from './bundle.ts';
 import type { ImageContents } from './context.ts';
 import { lockedNodes } from './node-binary.ts';
-import { ETCD_SOURCES, PROJECT, SOURCES } from './paths.ts';
+import { BITNAMI_SOURCES, ETCD_SOURCES, PROJECT, SOURCES } from './paths.ts';
 import { packageComponents } from './sbom.ts';
 
-/** @param asEtcd makes the drop-in replacement for etcd's image the result of the Dockerfile */
-export async function imageContents(asEtcd = false): Promise<ImageContents> {
+/** Each image extends the one before it. */
+const SOURCES_OF = {
+  binnacle: [SOURCES],
+  etcd: [SOURCES, ETCD_SOURCES],
+  bitnami: [SOURCES, ETCD_SOURCES, BITNAMI_SOURCES],
+};
+export type Variant = keyof typeof SOURCES_OF;
+
+export async function imageContents(variant: Variant = 'binnacle'): Promise<ImageContents> {
   const bundled = await bundle();
   const read = (...path: string[]): string => readFileSync(join(...path), 'utf8');
-  const sources = asEtcd ? [SOURCES, ETCD_SOURCES] : [SOURCES];
+  const sources = SOURCES_OF[variant];
   const files: Record<string, string> = {};
   for (const [name, contents] of bundled.files)
     files[`application/usr/lib/binnacle/${name}`] = Buffer.from(contents).toString();
+  if (variant === 'bitnami')
+    for (const [name, contents] of (await bundle('bitnami')).files)
+      if (name !== CTL_PROGRAM && !name.startsWith('binnacle-console'))
+        files[`bitnami/opt/bitnami/lib/binnacle/${name}`] = Buffer.from(contents).toString();
   for (const name of ['LICENSE', 'NOTICE'])
     files[`application/usr/share/doc/binnacle/${name}`] = read(PROJECT, name);
   for (const from of sources)

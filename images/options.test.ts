@@ -38,6 +38,10 @@ test.each(['a/binnacle:3.7.3', 'a/etcd:dev', 'a/etcd:3.7', 'a/etcd:3.7.3-01', 'a
   (image) => expect(worksWithKubeadm(image)).toBe(false),
 );
 
+test('--bitnami has a name of its own', () => {
+  expect(read(['--bitnami']).tag).toMatch(/^localhost\/binnacle\/etcd-bitnami:3\..*-binnacle\./);
+});
+
 test('--platform takes one or both', () => {
   expect(read(['--platform', 'linux/arm64']).architectures).toEqual(['arm64']);
   expect(read(['--platform', 'linux/amd64,arm64']).architectures).toEqual(['amd64', 'arm64']);

@@ -1,7 +1,8 @@
 // Command-line parsing for `npm run image`.
 import { boolFlag, textFlag, type Flags } from '../node/src/terminal/flags.ts';
 import { architectureIn, ownArchitecture, type Architecture } from './architecture.ts';
-import { ETCD_IMAGE_NAME, etcdImageTag } from './etcd/name.ts';
+import type { Variant } from './contents.ts';
+import { BITNAMI_IMAGE_NAME, ETCD_IMAGE_NAME, etcdImageTag } from './etcd/name.ts';
 import { Problem } from './problem.ts';
 import type { Script } from './script.ts';
 import { TOOLS, type Tool } from './tool.ts';
@@ -15,6 +16,7 @@ export const IMAGE: Script = {
       choices: TOOLS,
     },
     boolFlag('etcd', "Build the drop-in replacement for etcd's image."),
+    boolFlag('bitnami', `Build the successor to Bitnami's etcd image, as ${BITNAMI_IMAGE_NAME}.`),
     textFlag(
       'tag',
       '',
@@ -33,7 +35,7 @@ export const IMAGE: Script = {
     textFlag(
       'output',
       '',
-      'Path of the image archive. Defaults to .binnacle/image/binnacle-ARCH.tar, or etcd-ARCH.tar with --etcd.',
+      'Path of the image archive. Defaults to .binnacle/image/binnacle-ARCH.tar, etcd-ARCH.tar with --etcd, or bitnami-ARCH.tar with --bitnami.',
     ),
     textFlag(
       'isolation',
@@ -46,7 +48,7 @@ export const IMAGE: Script = {
 
 export interface Options {
   readonly tool: Tool | undefined;
-  readonly asEtcd: boolean;
+  readonly variant: Variant;
   readonly tag: string;
   readonly architectures: readonly Architecture[];
   readonly base: string | undefined;
@@ -62,11 +64,14 @@ export function readOptions(flags: Flags): Options {
     platform === '' ? [ownArchitecture()] : platform.split(',').map(architectureOf);
   if (new Set(architectures).size !== architectures.length)
     throw new Problem(`--platform ${platform}: contains a duplicate platform`);
-  const asEtcd = flags.bool('etcd');
-  const [name, defaultTag] = asEtcd ? [ETCD_IMAGE_NAME, etcdImageTag()] : ['binnacle', 'dev'];
+  const variant = (['bitnami', 'etcd'] as const).find((each) => flags.bool(each)) ?? 'binnacle';
+  const name = { binnacle: 'binnacle', etcd: ETCD_IMAGE_NAME, bitnami: BITNAMI_IMAGE_NAME }[
+    variant
+  ];
+  const defaultTag = variant === 'binnacle' ? 'dev' : etcdImageTag();
   return {
     tool: toolIn(flags),
-    asEtcd,
+    variant,
     tag: qualified(flags.text('tag') || name, defaultTag),
     architectures,
     base: flags.text('base') || undefined,

@@ -7,7 +7,7 @@ ARG SOURCE_DATE_EPOCH=0
 COPY add-etcd-files.sh /build/
 RUN sh /build/add-etcd-files.sh "${TARGETARCH}" /image /etcd-layer
 
-FROM binnacle
+FROM binnacle AS etcd
 COPY --from=etcd-files /etcd-layer/ /
 LABEL org.opencontainers.image.description="Binnacle as a drop-in replacement for the etcd image"
 # The settings of etcd's own image.

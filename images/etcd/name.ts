@@ -3,6 +3,8 @@
 import { BINNACLE_VERSION, ETCD_VERSION } from '../../node/src/server-flags/version.ts';
 
 export const ETCD_IMAGE_NAME = 'binnacle/etcd';
+/** The variant that succeeds Bitnami's image. It has the same tags. */
+export const BITNAMI_IMAGE_NAME = 'binnacle/etcd-bitnami';
 
 /**
  * Binnacle's version is in the pre-release part, whose numbers are compared one by one. Build

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { IMAGE_SBOM, readImageArchive, type ImageArchive } from '../archive.ts';
-import { ETCD_IMAGE_NAME, etcdImageTag } from '../etcd/name.ts';
+import { BITNAMI_IMAGE_NAME, ETCD_IMAGE_NAME, etcdImageTag } from '../etcd/name.ts';
 import { Problem } from '../problem.ts';
 import { tarEntries } from '../tar.ts';
 import { packed } from './archive.ts';
@@ -11,11 +11,12 @@ import { run } from './command.ts';
 import { sha256, type Descriptor, type Layout } from './layout.ts';
 
 /** The name of an image's layout and SBOMs in the release, and of the flag for its archives. */
-export type ImageKind = 'image' | 'etcd-image';
+export type ImageKind = 'image' | 'etcd-image' | 'bitnami-image';
 
 const BUILD_FLAGS: Readonly<Record<ImageKind, readonly string[]>> = {
   image: ['--tag', 'localhost/binnacle:release'],
   'etcd-image': ['--etcd', '--tag', `localhost/${ETCD_IMAGE_NAME}:${etcdImageTag()}`],
+  'bitnami-image': ['--bitnami', '--tag', `localhost/${BITNAMI_IMAGE_NAME}:${etcdImageTag()}`],
 };
 const PLATFORMS = ['amd64', 'arm64'] as const;
 const LAYER = 'application/vnd.oci.image.layer.v1.tar+gzip';
@@ -63,7 +64,7 @@ export function withSharedLayers(dropIn: ImageArchive, image: ImageArchive): Ima
     image.layers.every((layer, i) => contentsOf(layer) === contentsOf(dropIn.layers[i]!));
   if (!extendsImage)
     throw new Problem(
-      `the drop-in image for ${image.config.architecture} does not extend the Binnacle image. Build both from the same sources and base image, and the drop-in image with --etcd.`,
+      `the drop-in image for ${image.config.architecture} does not extend the Binnacle image. Build both from the same sources and base image, the drop-in image with --etcd, and its variant with --bitnami.`,
     );
   return { ...dropIn, layers: [...image.layers, ...dropIn.layers.slice(count)] };
 }

@@ -31,6 +31,11 @@ export const RELEASING: Script = {
       '',
       "With --image, the archives from 'npm run image -- --etcd'. Without them, the release has no drop-in image.",
     ),
+    textFlag(
+      'bitnami-image',
+      '',
+      "With --image, the archives from 'npm run image -- --bitnami'. Without them, the release has no successor to Bitnami's image.",
+    ),
     ...IMAGE.flags.filter(({ name }) => OF_IMAGE.includes(name)),
   ],
 };
@@ -42,6 +47,8 @@ export interface ReleaseOptions {
   readonly images: readonly string[];
   /** Prebuilt archives of the drop-in image. */
   readonly etcdImages: readonly string[];
+  /** Prebuilt archives of the successor to Bitnami's image. */
+  readonly bitnamiImages: readonly string[];
   /** Defaults to the first tool that works. */
   readonly tool: Tool | undefined;
   /** Flags for `npm run image`. */
@@ -56,6 +63,7 @@ export function readOptions(flags: Flags): ReleaseOptions {
     registry: flags.text('registry').replace(/^(oci|https?):\/\/|\/$/g, ''),
     images: flags.list('image'),
     etcdImages: flags.list('etcd-image'),
+    bitnamiImages: flags.list('bitnami-image'),
     build: OF_IMAGE.flatMap((name) =>
       flags.text(name) === '' ? [] : [`--${name}`, flags.text(name)],
     ),

@@ -55,6 +55,7 @@ async function main(options: ReleaseOptions): Promise<void> {
         npmArchives,
         isChanged,
         hasDropIn: hasDropIn(options),
+        hasBitnami: hasBitnami(options),
         isSigned: signer !== undefined,
       }),
     );
@@ -67,17 +68,22 @@ async function main(options: ReleaseOptions): Promise<void> {
  * Checks the prerequisites before the slow steps.
  * @throws Problem
  */
-function checkPrerequisites({ images, etcdImages, tool }: ReleaseOptions): void {
+function checkPrerequisites({ images, etcdImages, bitnamiImages, tool }: ReleaseOptions): void {
   run('helm', ['version', '--short'], { advice: HELM_ADVICE });
   if (images.length === 0) chooseTool(tool);
   for (const path of images)
     if (!existsSync(path)) throw new Problem(`--image ${path}: no such file`);
   for (const path of etcdImages)
     if (!existsSync(path)) throw new Problem(`--etcd-image ${path}: no such file`);
+  for (const path of bitnamiImages)
+    if (!existsSync(path)) throw new Problem(`--bitnami-image ${path}: no such file`);
 }
 
 const hasDropIn = ({ images, etcdImages }: ReleaseOptions): boolean =>
   images.length === 0 || etcdImages.length > 0;
+
+const hasBitnami = ({ images, bitnamiImages }: ReleaseOptions): boolean =>
+  images.length === 0 || bitnamiImages.length > 0;
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
@@ -112,7 +118,7 @@ async function make(making: Making): Promise<string[]> {
   ];
 
   const subjects = filesOf(directory)
-    .filter((name) => !/^(image|etcd-image|chart\/oci)\//.test(name))
+    .filter((name) => !/^(image|etcd-image|bitnami-image|chart\/oci)\//.test(name))
     .map((name) => ({ name, sha256: sha256(readFileSync(join(directory, name))) }));
   const named = artifacts.map(({ name, subject }) => subjectOf(name, subject));
   const statement = provenance(source, [...subjects, ...named]);
@@ -143,7 +149,7 @@ async function make(making: Making): Promise<string[]> {
 function makeImages({ directory, scratch, source, options }: Making): Artifact[] {
   const imagesOf = (kind: ImageKind, prebuilt: readonly string[]): ImageArchive[] => {
     if (prebuilt.length > 0) return readImages(kind, prebuilt);
-    print(`building the ${kind === 'image' ? '' : 'drop-in '}image for amd64 and arm64`);
+    print(`building the ${kind} for amd64 and arm64`);
     return readImages(kind, buildImages(kind, scratch, source.epochSeconds, options.build));
   };
   const artifactOf = (name: ImageKind, images: ImageArchive[], tag: string): Artifact => {
@@ -152,11 +158,15 @@ function makeImages({ directory, scratch, source, options }: Making): Artifact[]
   };
   const images = imagesOf('image', options.images);
   const image = artifactOf('image', images, source.version);
-  if (!hasDropIn(options)) return [image];
-  const dropIns = imagesOf('etcd-image', options.etcdImages).map((dropIn, i) =>
-    withSharedLayers(dropIn, images[i]!),
-  );
-  return [image, artifactOf('etcd-image', dropIns, etcdImageTag(source.version))];
+  const variantOf = (kind: ImageKind, prebuilt: readonly string[]): Artifact => {
+    const shared = imagesOf(kind, prebuilt).map((each, i) => withSharedLayers(each, images[i]!));
+    return artifactOf(kind, shared, etcdImageTag(source.version));
+  };
+  return [
+    image,
+    ...(hasDropIn(options) ? [variantOf('etcd-image', options.etcdImages)] : []),
+    ...(hasBitnami(options) ? [variantOf('bitnami-image', options.bitnamiImages)] : []),
+  ];
 }
 
 /** Sorted relative paths. */

@@ -105,6 +105,22 @@ export async function testDropInContents(
   });
 }
 
+export async function testBitnamiContents(
+  report: Report,
+  image: ImageArchive,
+  dropIn: ImageArchive,
+): Promise<void> {
+  const { architecture, config } = image.config;
+  await report.test(`${architecture}: the Bitnami variant has its user and paths`, async () => {
+    assert.equal(image.layers.length, dropIn.layers.length + 1);
+    assert.equal(config.User, '1001');
+    assert.deepEqual(config.Entrypoint, ['/opt/bitnami/scripts/etcd/entrypoint.sh']);
+    assert.equal(image.files.get('bitnami/etcd/data')!.mode & 0o777, 0o775);
+    assert.equal(image.files.get('opt/bitnami/lib/binnacle/binnacle.mjs')!.mode & 0o777, 0o755);
+    assert.ok(![...dropIn.files.keys()].some((path) => path.includes('bitnami')));
+  });
+}
+
 function testSbom(image: ImageArchive, architecture: string): void {
   const sbom = JSON.parse(image.files.get(SBOM)!.data.toString('utf8')) as Sbom;
   assert.equal(sbom.bomFormat, 'CycloneDX');

@@ -24,6 +24,8 @@ interface ReleaseTest {
   readonly archives: readonly string[];
   /** The same with --etcd. */
   readonly etcdArchives: readonly string[];
+  /** The same with --bitnami. */
+  readonly bitnamiArchives: readonly string[];
   /** Flags that build the image. */
   readonly build: readonly string[];
   readonly epochSeconds: number;
@@ -48,7 +50,14 @@ export async function testRelease(report: Report, test: ReleaseTest): Promise<vo
 
   let said = '';
   const isMade = await report.test('a release is made of an image that is there', async () => {
-    said = await release('--image', archives.join(), '--etcd-image', test.etcdArchives.join());
+    said = await release(
+      '--image',
+      archives.join(),
+      '--etcd-image',
+      test.etcdArchives.join(),
+      '--bitnami-image',
+      test.bitnamiArchives.join(),
+    );
   });
   if (!isMade) return;
   const first = join(directory, 'first');
@@ -61,7 +70,7 @@ export async function testRelease(report: Report, test: ReleaseTest): Promise<vo
         async () => (await fetch(`http://${registry}/v2/`)).ok,
       );
       const commands = said.match(/^ {2}(cosign .*|\(cd .*)$/gm) ?? [];
-      assert.equal(commands.length, 8, said);
+      assert.equal(commands.length, 10, said);
       for (const command of commands) await succeed('bash', ['-c', command]);
       const chart = `oci://${registry}/charts/binnacle`;
       assert.match(

@@ -24,7 +24,7 @@ import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import { run } from '../support/process.ts';
 import { Report } from '../support/report.ts';
 import { Image, type Container } from './container.ts';
-import { testContents, testDropInContents } from './contents.ts';
+import { testBitnamiContents, testContents, testDropInContents } from './contents.ts';
 import { testRelease } from './release.ts';
 
 const BUILD_TIMEOUT_MS = 10 * 60_000;
@@ -46,6 +46,7 @@ await report.part('the image', async () => {
       'binnacle:image-test',
     ]);
     output += await buildImages(base, join(directory, 'etcd.tar'), ['--etcd']);
+    output += await buildImages(base, join(directory, 'bitnami.tar'), ['--bitnami']);
   });
   if (!built) return;
   console.log(output.match(/^.*compressed.*$/gm)?.join('\n'));
@@ -54,11 +55,14 @@ await report.part('the image', async () => {
     await testContents(report, archive, architecture, EPOCH_SECONDS);
     const dropIn = readImageArchive(join(directory, `etcd-${architecture}.tar`));
     await testDropInContents(report, dropIn, archive);
+    const bitnami = readImageArchive(join(directory, `bitnami-${architecture}.tar`));
+    await testBitnamiContents(report, bitnami, dropIn);
   }
   await testRelease(report, {
     directory,
     archives: ['amd64', 'arm64'].map((each) => join(directory, `image-${each}.tar`)),
     etcdArchives: ['amd64', 'arm64'].map((each) => join(directory, `etcd-${each}.tar`)),
+    bitnamiArchives: ['amd64', 'arm64'].map((each) => join(directory, `bitnami-${each}.tar`)),
     build: ['--tool', 'buildah', '--isolation', 'chroot', '--base', base],
     epochSeconds: EPOCH_SECONDS,
     twice: options.twice,

@@ -28,6 +28,7 @@ import {
   type FlagSource,
   type OnFormerFlag,
   type ServerConfig,
+  type StartExtras,
   startMember,
   unknownVariables,
 } from '../server/index.ts';
@@ -45,14 +46,23 @@ const ON_AS_ETCD = ['keep-cluster-version', 'data-check', 'auto-defragment'];
 /** A member that meets the same damage again this soon exits, so that its supervisor backs off. */
 const RESTART_LOOP_SECONDS = 60;
 
-export async function runServer(argv: readonly string[]): Promise<void> {
+/** What an image's own entry point adds to the start. */
+export interface ServerHooks {
+  /** Replaces the process's variables as a source of flags. */
+  readonly environment?: FlagSource['environment'];
+  readonly beforeStart?: (config: ServerConfig) => Promise<void>;
+  readonly beforeServing?: StartExtras['beforeServing'];
+}
+
+export async function runServer(argv: readonly string[], hooks: ServerHooks = {}): Promise<void> {
+  const { environment = process.env } = hooks;
   const ignored: string[] = [];
   const replaced: string[] = [];
   let emptyFile: string | undefined;
   const former: Parameters<OnFormerFlag>[] = [];
   const config = readConfig({
     argv,
-    environment: process.env,
+    environment,
     onIgnoredKey: (key) => ignored.push(key),
     onEmptyFile: (path) => (emptyFile = path),
     onIgnoredFlag: (flag) => replaced.push(flag),
@@ -75,7 +85,7 @@ export async function runServer(argv: readonly string[]): Promise<void> {
       logger.warn('ignoring a flag of an earlier etcd version', { flag });
     else logger.warn('translated a flag of an earlier etcd version', { flag, successor });
   }
-  for (const name of unknownVariables(process.env))
+  for (const name of unknownVariables(environment))
     logger.warn('ignoring an unknown environment variable', { 'environment-variable': name });
   tuneHeapGrowth();
   collectYoungBuffers();
@@ -83,7 +93,7 @@ export async function runServer(argv: readonly string[]): Promise<void> {
   feedWatchdog();
   const lifecycle = new ProcessLifecycle(config, logger);
   try {
-    lifecycle.running = await startIn(config, logger, lifecycle);
+    lifecycle.running = await startIn(config, logger, lifecycle, hooks);
   } catch (error) {
     lifecycle.failToStart(error);
   }
@@ -121,15 +131,21 @@ async function startIn(
   config: ServerConfig,
   logger: RootLogger,
   lifecycle: ProcessLifecycle,
+  { beforeStart, beforeServing }: ServerHooks,
 ): Promise<{ stop(): Promise<void> }> {
   const onFatal = (error: unknown): void => lifecycle.fail(error);
   if (config.kubernetes !== undefined) {
+    if (beforeServing !== undefined)
+      throw new ConfigError(
+        "this image cannot run the pods of Binnacle's chart; use the Binnacle image",
+      );
     const member = new PodMember(config, logger, onFatal, process.env);
     await member.start();
     return member;
   }
   await claimRestoredData(config.dataDir, config.name, logger);
   await finishRestore({ world: realWorld(), logger, dataDir: config.dataDir });
+  await beforeStart?.(config);
   const end = {
     onFatal,
     onRemoved: () => lifecycle.removed(),
@@ -139,7 +155,7 @@ async function startIn(
   // Loaded on demand, because the gRPC client costs memory and only token discovery needs it.
   const discover: Discover = async (...asked) =>
     (await import('./token-discovery.ts')).joinByToken(...asked);
-  return startMember(config, logger, end, { discover });
+  return startMember(config, logger, end, { discover, beforeServing });
 }
 
 /** Returns undefined after printing the help or the version. */

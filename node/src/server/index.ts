@@ -60,7 +60,12 @@ export {
 } from './restore/siblings.ts';
 export { Replay, type ReplayLimit } from './restore/replay.ts';
 export { writeRestoredMember } from './restore/restored-member.ts';
-export { startMember, type ProcessExitHooks, type RunningMember } from './start-member.ts';
+export {
+  startMember,
+  type ProcessExitHooks,
+  type RunningMember,
+  type StartExtras,
+} from './start-member.ts';
 export { openCertificates, peerTlsOf, type Certificates } from '../tls/index.ts';
 export { BINNACLE_VERSION } from '../server-flags/index.ts';
 export { registerGaugeVec } from '../diagnostics/index.ts';

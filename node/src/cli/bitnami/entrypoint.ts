@@ -1,0 +1,69 @@
+// The entry point of the image that succeeds Bitnami's. It runs the member, or any other command.
+import { existsSync, lchownSync, mkdirSync, readdirSync } from 'node:fs';
+import { basename, delimiter, join } from 'node:path';
+import { messageOf, printableLines } from '../../base/index.ts';
+import { showAsProgram } from '../../platform/process/identity.ts';
+import { useBlockingOutput } from '../../platform/process/output.ts';
+import { handleSignals } from '../../platform/process/signals.ts';
+import {
+  requireAuthenticationChoice,
+  resolveEnvironment,
+  type Environment,
+} from './environment.ts';
+import { runMember } from './member.ts';
+
+const RUN_SCRIPT = '/opt/bitnami/scripts/etcd/run.sh';
+const USER = 1001;
+
+export async function runEntrypoint(argv: readonly string[]): Promise<void> {
+  handleSignals();
+  useBlockingOutput();
+  try {
+    await run(argv[0] === undefined || argv[0].startsWith('-') ? [RUN_SCRIPT, ...argv] : argv);
+  } catch (error) {
+    process.stderr.write(`binnacle: ${printableLines(messageOf(error))}\n`);
+    process.exit(1);
+  }
+}
+
+async function run([command = '', ...args]: readonly string[]): Promise<void> {
+  const isEtcd = basename(command) === 'etcd';
+  if (!isEtcd && command !== RUN_SCRIPT) return replaceProcess(command, args, process.env);
+  const environment = resolveEnvironment(process.env);
+  // Bitnami's image does not check this either if the command is `etcd`.
+  if (!isEtcd) requireAuthenticationChoice(environment);
+  if (process.getuid?.() === 0) {
+    becomeUser(environment);
+    const again = [...process.execArgv, ...process.argv.slice(1)];
+    return replaceProcess(process.execPath, again, environment);
+  }
+  process.env['BINNACLE_CALLED_AS'] = 'etcd';
+  showAsProgram();
+  await runMember(args, environment);
+}
+
+/** Files that the member wrote as root could not be opened by a later container. */
+function becomeUser({ ETCD_DATA_DIR: dataDir = '' }: Environment): void {
+  mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+  changeOwner(dataDir);
+  process.setgroups?.([]);
+  process.setuid?.(USER);
+}
+
+/** Does not follow symbolic links. */
+function changeOwner(directory: string): void {
+  lchownSync(directory, USER, 0);
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    const path = join(directory, entry.name);
+    if (entry.isDirectory()) changeOwner(path);
+    else lchownSync(path, USER, 0);
+  }
+}
+
+function replaceProcess(command: string, args: readonly string[], environment: Environment): void {
+  const inPath = (environment['PATH'] ?? '').split(delimiter).map((each) => join(each, command));
+  const path = (command.includes('/') ? [command] : inPath).find((each) => existsSync(each));
+  if (path === undefined)
+    throw new Error(`${command}: no such command. The image has Bash, etcd, etcdctl and etcdutl`);
+  process.execve?.(path, [command, ...args], { ...environment });
+}

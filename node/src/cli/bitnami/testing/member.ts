@@ -1,0 +1,16 @@
+// The image's member without the change of user, which could not read a clone. With KILL_AT_STEP,
+// the process kills itself just before it proposes that request.
+import { Proposer } from '../../../server/member/proposer.ts';
+import { resolveEnvironment } from '../environment.ts';
+import { runMember } from '../member.ts';
+
+const step = process.env['KILL_AT_STEP'] ?? '';
+// oxlint-disable-next-line typescript/unbound-method
+const { propose } = Proposer.prototype;
+Proposer.prototype.propose = function (request, ...rest) {
+  if (step in request) process.kill(process.pid, 'SIGKILL');
+  return propose.call(this, request, ...rest);
+};
+
+process.env['BINNACLE_CALLED_AS'] = 'etcd';
+await runMember([], resolveEnvironment(process.env));
