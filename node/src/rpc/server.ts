@@ -107,6 +107,7 @@ export class RpcServer {
       upgrade: router.upgrade,
       logger: options.logger,
       budget: this.budget,
+      clock: options.clock,
     });
     this.admission = new Admission(options.clock, options.logger);
     this.connectionOptions = this.optionsOfConnections();

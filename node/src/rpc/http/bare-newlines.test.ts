@@ -18,6 +18,7 @@ async function send(...parts: string[]) {
       responder.respond(200, {}, 'ok');
     },
     upgrade: undefined,
+    clock: testClock,
     logger: recordingLogger(),
     budget: new ProcessBudget({ minBytes: 1 << 30, clock: testClock }),
   });

@@ -5,6 +5,7 @@
 // request of a connection is rewritten, only if it is a probe without a body, and it is the last
 // request of that connection. Everything else reaches the strict parser unchanged.
 import type { Socket } from 'node:net';
+import type { Clock } from '../../base/world.ts';
 
 const MAX_PROBE_BYTES = 4096;
 const METHODS = ['GET /', 'HEAD /'];
@@ -30,12 +31,17 @@ export function withStrictProbe(received: Buffer): Buffer | undefined {
 }
 
 /** Calls `ready` with the socket paused and the bytes for the parser pushed back. */
-export function repairProbe(socket: Socket, timeoutMs: number, ready: () => void): void {
+export function repairProbe(
+  socket: Socket,
+  clock: Clock,
+  timeoutMs: number,
+  ready: () => void,
+): void {
   let received: Buffer = Buffer.alloc(0);
   const destroy = (): void => void socket.destroy();
-  const timer = setTimeout(destroy, timeoutMs).unref();
+  const timer = clock.after(timeoutMs, destroy);
   const finish = (): void => {
-    clearTimeout(timer);
+    timer.cancel();
     socket.off('data', onData).off('close', finish).off('error', destroy).off('end', destroy);
   };
   const onData = (chunk: Buffer): void => {

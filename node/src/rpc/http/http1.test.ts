@@ -30,6 +30,7 @@ beforeEach(async () => {
   front = new Http1Front({
     handler,
     upgrade: undefined,
+    clock: testClock,
     logger: recordingLogger(),
     budget: new ProcessBudget({ minBytes: 1 << 30, clock: testClock }),
   });

@@ -6,6 +6,7 @@ import { stackOf } from '../../base/index.ts';
 import { present } from '../../base/assert.ts';
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { Clock } from '../../base/world.ts';
 import { activityOf, type Activity } from '../../platform/connections/victims.ts';
 import { http } from '../../platform/http.ts';
 import type { PeerInfo } from '../h2/connection.ts';
@@ -41,6 +42,7 @@ export interface Http1Options {
   readonly upgrade: UpgradeHandler | undefined;
   readonly logger: Logger;
   readonly budget: ProcessBudget;
+  readonly clock: Clock;
 }
 
 export class Http1Front {
@@ -114,7 +116,7 @@ export class Http1Front {
     this.clients.set(socket, client);
     this.keptAlive.set(socket, peer.remoteAddress);
     socket.once('close', () => this.keptAlive.delete(socket));
-    repairProbe(socket, this.server.timeout, () => {
+    repairProbe(socket, this.options.clock, this.server.timeout, () => {
       this.server.emit('connection', socket);
       socket.resume();
     });

@@ -5,7 +5,7 @@ import { resolveEnvironment } from '../environment.ts';
 import { runMember } from '../member.ts';
 
 const step = process.env['KILL_AT_STEP'] ?? '';
-// oxlint-disable-next-line typescript/unbound-method
+// oxlint-disable-next-line typescript/unbound-method -- it is called with its receiver
 const { propose } = Proposer.prototype;
 Proposer.prototype.propose = function (request, ...rest) {
   if (step in request) process.kill(process.pid, 'SIGKILL');
