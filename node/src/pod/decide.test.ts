@@ -28,6 +28,11 @@ describe('a new StatefulSet', () => {
     expect(decided({ peers: peers(EMPTY, SILENT), waitedMs: 15_000 })).toBe('create');
   });
 
+  test('is never bootstrapped while etcd runs in another pod', () => {
+    const etcd = { kind: 'unreachable', reason: 'status 404', runsEtcd: true } as const;
+    expect(decided({ peers: peers(EMPTY, etcd), waitedMs: 1e9 })).toBe('wait WaitingForEtcd');
+  });
+
   test('is not bootstrapped by any other pod', () => {
     expect(decided({ ordinal: 1 })).toBe('wait WaitingForFounder');
   });

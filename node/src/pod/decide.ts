@@ -56,6 +56,7 @@ export function decide(situation: Situation): Decision {
 
 function decideWithBootstrap(situation: Situation): Decision {
   const decision = decideByData(situation);
+  if (decision.kind === 'create' && situation.peers.some(runsEtcd)) return besideEtcd(situation);
   const { record, bootstrapMembers } = situation;
   if (bootstrapMembers === undefined) return decision;
   const code = 'code' in decision ? decision.code : undefined;
@@ -63,6 +64,17 @@ function decideWithBootstrap(situation: Situation): Decision {
   const hasNoData =
     code === 'AllVolumesEmpty' || (decision.kind === 'create' && record === undefined);
   return hasNoData ? decideBootstrap(situation, bootstrapMembers) : decision;
+}
+
+const runsEtcd = ({ state }: PeerReport): boolean =>
+  state.kind === 'unreachable' && state.runsEtcd === true;
+
+/** A new cluster would serve an empty store behind the same Service as etcd. */
+function besideEtcd({ name, peers }: Situation): Decision {
+  return wait(
+    'WaitingForEtcd',
+    `${name} has no data, and will not bootstrap a new cluster, because etcd is running in ${namesOf(peers.filter(runsEtcd))}. It joins once a pod with etcd's data runs Binnacle. If this pod should have etcd's data, attach its volume`,
+  );
 }
 
 function decideByData(situation: Situation): Decision {
@@ -311,6 +323,7 @@ function recordOf(name: string): string {
 }
 
 function describePeer(state: PeerReport['state']): string {
+  if (state.kind === 'unreachable' && state.runsEtcd) return 'runs etcd';
   if (state.kind === 'unreachable') return `is unreachable (${state.reason})`;
   if (state.kind === 'empty') return 'has an empty volume';
   if (state.kind === 'holding') return 'has data and is about to start';

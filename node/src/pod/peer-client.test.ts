@@ -33,3 +33,29 @@ test('a pod with data is found through the API server while DNS is stale or empt
     waiting.close();
   }
 });
+
+test.each([
+  ['etcd', '{"etcdserver":"3.6.4"}', true],
+  ['another server', 'hello', undefined],
+])("%s at a pod's peer address is not taken for Binnacle", async (_, version, runsEtcd) => {
+  const server = createServer(({ url }, response) =>
+    url === '/version' ? response.end(version) : response.writeHead(404).end(),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`; // it listens on TCP
+  const kubernetes = { statefulSet: 'b', service: 'b-headless', clusterDomain: 'invalid' };
+  const pods = podsOf(kubernetes, { POD_NAME: 'b-0', POD_NAMESPACE: 'shop' });
+  const addresses = { peerUrlOf: () => url, probeUrlOf: () => url };
+  const client = new PeerClient({ ...pods, ...addresses }, undefined, () => 'http');
+  try {
+    expect(await client.stateOf(1)).toEqual({
+      kind: 'unreachable',
+      reason: 'status 404: ',
+      runsEtcd,
+    });
+    expect(await client.appliedIndex(1)).toBeUndefined();
+  } finally {
+    client.close();
+    server.close();
+  }
+});

@@ -22,6 +22,7 @@ import {
 import { PEER_ROUTES } from '../wire/peer-routes.ts';
 import { PROBE_ROUTES } from '../wire/probe-routes.ts';
 import type { Route } from '../wire/route.ts';
+import { hasPeerListener } from './etcd-peer.ts';
 import { decodeMembership, idFrom, objectFrom } from './membership-json.ts';
 import type { Pods, Scheme } from './pods.ts';
 import type { MembershipResponse, PeerReport, PeerState } from './situation.ts';
@@ -73,6 +74,16 @@ export class PeerClient {
   }
 
   /**
+   * Undefined for etcd, which does not report it on the peer port.
+   * @throws Error if the member does not respond
+   */
+  async appliedIndex(ordinal: number): Promise<number | undefined> {
+    const request = { timeoutMs: QUERY_TIMEOUT_MS };
+    const response = await this.call(PEER_ROUTES.membership, ordinal, request);
+    return response.status === 404 ? undefined : decodeMembership(bodyOf(response)).appliedIndex;
+  }
+
+  /**
    * Adds this pod as a learner.
    * @throws EtcdError if the cluster rejects the change; Error if the member does not respond
    */
@@ -107,14 +118,19 @@ export class PeerClient {
     try {
       return { kind: 'running', response: await this.membership(ordinal, about) };
     } catch (error) {
-      return (
-        (await this.undecidedState(ordinal)) ?? { kind: 'unreachable', reason: reasonOf(error) }
-      );
+      const unreachable = { kind: 'unreachable', reason: reasonOf(error) } as const;
+      const plainUrl = this.pods.peerUrlOf(ordinal, 'http');
+      const [probed, hasListener] = await Promise.all([
+        this.probeState(ordinal),
+        codeOf(error) !== 'ECONNREFUSED' && hasPeerListener(plainUrl, this.tls),
+      ]);
+      if (probed === 'empty' || probed === 'holding') return { kind: probed };
+      return probed === 'silent' && hasListener ? { ...unreachable, runsEtcd: true } : unreachable;
     }
   }
 
-  /** The state of a pod that has not started its member yet, or undefined if it reports none. */
-  private async undecidedState(ordinal: number): Promise<PeerState | undefined> {
+  /** Whether a pod has yet to start its member, and what its volume holds in that case. */
+  private async probeState(ordinal: number): Promise<'empty' | 'holding' | 'started' | 'silent'> {
     try {
       const url = this.pods.probeUrlOf(ordinal);
       // The probe port never uses TLS. `tls` is passed for its address lookup, because DNS can
@@ -122,9 +138,9 @@ export class PeerClient {
       const request = { timeoutMs: PROBE_TIMEOUT_MS };
       const response = await callUrl(PROBE_ROUTES.discovery, url, request, this.tls);
       const { state } = objectFrom(bodyOf(response));
-      return state === 'empty' || state === 'holding' ? { kind: state } : undefined;
+      return state === 'empty' || state === 'holding' ? state : 'started';
     } catch {
-      return undefined;
+      return 'silent';
     }
   }
 

@@ -26,7 +26,8 @@ export type PeerState =
   | { readonly kind: 'holding' }
   /** Still deciding how to start; its volume is empty. */
   | { readonly kind: 'empty' }
-  | { readonly kind: 'unreachable'; readonly reason: string };
+  /** No Binnacle responds. With `runsEtcd`, another Raft member does. */
+  | { readonly kind: 'unreachable'; readonly reason: string; readonly runsEtcd?: true };
 
 export interface PeerReport {
   readonly name: string;
