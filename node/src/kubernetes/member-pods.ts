@@ -68,8 +68,16 @@ export function isReady({ status }: Pod): boolean {
 }
 
 /** Statuses are sorted by name, so a sidecar's may come first. */
-export const memberContainerOf = ({ status }: Pod) =>
-  status?.containerStatuses?.find(({ name }) => name === 'binnacle');
+const containerOf = ({ status }: Pod, wanted: string) =>
+  status?.containerStatuses?.find(({ name }) => name === wanted);
 
+export const memberContainerOf = (pod: Pod) => containerOf(pod, 'binnacle');
+
+/** During a takeover, the StatefulSet has adopted the pods of etcd's chart. */
+export const runsEtcd = (pod: Pod): boolean =>
+  memberContainerOf(pod) === undefined && containerOf(pod, 'etcd') !== undefined;
+
+/** A running etcd counts too, because deleting its pod would cost a vote. */
 export const runsMember = (pod: Pod): boolean =>
-  isReady(pod) || memberContainerOf(pod)?.state?.running !== undefined;
+  isReady(pod) ||
+  (memberContainerOf(pod) ?? containerOf(pod, 'etcd'))?.state?.running !== undefined;

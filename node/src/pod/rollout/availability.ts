@@ -11,10 +11,10 @@ const MAX_LAG_ENTRIES = 1_000;
 export interface AvailabilityDeps {
   readonly world: Pick<World, 'clock'>;
   readonly pods: Pods;
-  readonly client: Pick<PeerClient, 'membership'>;
+  readonly client: Pick<PeerClient, 'appliedIndex'>;
 }
 
-type Leader = Pick<Member, 'membership' | 'progress' | 'raft'>;
+type Leader = Pick<Member, 'membership' | 'progress' | 'raft' | 'replica'>;
 
 export class UnavailableMembers {
   private readonly deps: AvailabilityDeps;
@@ -64,10 +64,15 @@ export class UnavailableMembers {
   }
 
   private async isCaughtUp(leader: Leader, ordinal: number): Promise<boolean> {
-    if (ordinal === this.deps.pods.ordinal) return true;
-    const response = await this.deps.client.membership(ordinal).catch(() => undefined);
-    return (
-      response !== undefined && response.appliedIndex + MAX_LAG_ENTRIES >= leader.raft().commitIndex
+    const { pods, client } = this.deps;
+    if (ordinal === pods.ordinal) return true;
+    const id = leader.membership.voters().find((one) => pods.ordinalOf(one) === ordinal)?.id;
+    const storedIndex = (id !== undefined && leader.replica.progressOf(id)?.match) || 0;
+    // For etcd, what it has stored must do, and that is enough for it to count toward a quorum.
+    const index = await client.appliedIndex(ordinal).then(
+      (appliedIndex) => appliedIndex ?? storedIndex,
+      () => -Infinity,
     );
+    return index + MAX_LAG_ENTRIES >= leader.raft().commitIndex;
   }
 }

@@ -63,8 +63,12 @@ function putPod(ordinal: number, revision: string, isReady = true): void {
 const strategy = () =>
   (fake.peek('statefulsets', 'shop', 'b')!['spec'] as { updateStrategy: object }).updateStrategy;
 
+const COMMIT_INDEX = 9_000;
+/** If it is set, the followers run etcd, and have stored the log up to this index. */
+let etcdIndex: number | undefined;
 let impaired: bigint[];
 beforeEach(async () => {
+  etcdIndex = undefined;
   impaired = [];
   fake = new FakeApi();
   api = KubernetesApi.fromOptions({ server: await fake.start() });
@@ -85,7 +89,8 @@ beforeEach(async () => {
       return leads;
     },
     progress: { isSound: (id: bigint) => !away.has(Number(id) - 1) && !impaired.includes(id) },
-    raft: () => ({ commitIndex: 9 }),
+    raft: () => ({ commitIndex: COMMIT_INDEX }),
+    replica: { progressOf: () => ({ match: etcdIndex }) },
   } as unknown as GuardedMember; // nothing else is asked for
   guard = new RolloutGuard({
     api,
@@ -93,7 +98,7 @@ beforeEach(async () => {
     logger: SILENT_LOGGER,
     world: { ...realWorld(), clock },
     client: {
-      membership: async () => ({ appliedIndex: 9 }) as never,
+      appliedIndex: async () => (etcdIndex === undefined ? COMMIT_INDEX : undefined),
       reportsSpace: () =>
         isLeaderReachable ? Promise.resolve(false) : Promise.reject(new Error('ECONNREFUSED')),
     },
@@ -186,6 +191,19 @@ test('a new template begins with the member that is down, and continues when it 
   expect(told.at(-1)).toBe('RolloutContinues');
 });
 
+test('a member of etcd that was away counts again once it has stored the log', async () => {
+  etcdIndex = 1;
+  away.add(0);
+  putSet('v2', 'v1');
+  await pass(1);
+  away.clear();
+  await pass(2);
+  expect(strategy()).toEqual(HELD);
+  etcdIndex = COMMIT_INDEX;
+  await pass(2);
+  expect(strategy()).toEqual(partition(2));
+});
+
 test("a rollout stops at the user's partition, and the user's OnDelete is left alone", async () => {
   setStrategy(partition(2));
   await pass(1);
@@ -233,4 +251,17 @@ test('without a quorum, broken pods of an old template are replaced', async () =
   await pass(60);
   expect(strategy()).toMatchObject({ rollingUpdate: { partition: 0 } });
   expect(fake.all('pods', 'shop').map(({ metadata }) => metadata.name)).toEqual(['b-1']);
+});
+
+test('without a quorum, a pod in which etcd still runs is not replaced', async () => {
+  leads = false;
+  leader = 0n;
+  putSet('v2', 'v1');
+  for (const ordinal of [0, 2])
+    fake.put(PODS, {
+      metadata: { name: `b-${ordinal}`, labels: { 'controller-revision-hash': 'etcd' } },
+      status: { containerStatuses: [{ name: 'etcd', state: { running: {} } }] },
+    } as KubernetesObject);
+  await pass(60);
+  expect(fake.all('pods', 'shop')).toHaveLength(3);
 });

@@ -45,7 +45,7 @@ export interface RolloutDeps extends AvailabilityDeps {
   readonly world: World;
   readonly logger: Logger;
   readonly api: KubernetesApi;
-  readonly client: Pick<PeerClient, 'membership' | 'reportsSpace'>;
+  readonly client: Pick<PeerClient, 'appliedIndex' | 'reportsSpace'>;
   readonly reporter: Pick<StatusReporter, 'info'>;
   /** Undefined while this pod waits to start. */
   readonly member: () => GuardedMember | undefined;
@@ -55,7 +55,7 @@ export interface RolloutDeps extends AvailabilityDeps {
 
 export type GuardedMember = Pick<
   Member,
-  'membership' | 'localId' | 'leader' | 'isLeader' | 'progress' | 'raft'
+  'membership' | 'localId' | 'leader' | 'isLeader' | 'progress' | 'raft' | 'replica'
 >;
 
 export class RolloutGuard {

@@ -5,6 +5,7 @@ import {
   isOutdated,
   isReady,
   podsOf,
+  runsEtcd,
   setStrategy,
   strategyOf,
   userPartition,
@@ -32,6 +33,7 @@ export async function startRolloutOfFirstRelease(
     for (const pod of await podsOf(api, name, set.spec?.replicas ?? 1)) {
       if (pod === undefined || !isReady(pod) || !isOutdated(pod, set.status?.updateRevision))
         return false;
+      if (runsEtcd(pod)) return false;
       const metrics = await readMetrics(pod.status?.podIP ?? '');
       if (metrics === undefined || metrics.includes(LATER_METRIC)) return false;
     }

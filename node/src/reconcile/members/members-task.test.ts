@@ -6,13 +6,19 @@ import { membersTask } from './members-task.ts';
 
 const ALL = [0, 1, 2, 3, 4];
 
+const ETCD = {
+  conditions: [{ type: 'Ready', status: 'True' }],
+  containerStatuses: [{ name: 'etcd' }],
+};
+
 const serving = (impaired: number[], voters = ALL): PodReport => ({
   problem: null,
   blankClaim: null,
   cluster: { voters, learners: [], impaired, databaseBytes: 1 },
 });
 
-function cluster(reports: PodReport[]) {
+/** 'etcd' is a ready pod of etcd's chart, which has no report. */
+function cluster(reports: (PodReport | 'etcd')[]) {
   const api = new MemoryApi();
   const clock = { nowMs: 0 };
   api.put(STATEFUL_SETS, { metadata: { name: 'binnacle' }, spec: { replicas: reports.length } });
@@ -20,7 +26,7 @@ function cluster(reports: PodReport[]) {
     api.put(PODS, {
       metadata: { name: `binnacle-${ordinal}` },
       spec: { nodeName: 'node' },
-      status: { phase: 'Running', podIP: `${ordinal}` },
+      status: { phase: 'Running', podIP: `${ordinal}`, ...(reports[ordinal] === 'etcd' && ETCD) },
     });
   const deps = {
     api,
@@ -48,6 +54,16 @@ test('a member that only the others see as stalled is not healthy', async () => 
   const others = Array.from({ length: 4 }, () => serving([4]));
   const { message } = await cluster([...others, serving([])]).step();
   expect(message).toMatch(/^4 of 5 healthy: binnacle-4 is stalled/);
+});
+
+test('a member of etcd is healthy, unless the members of Binnacle see it stalled', async () => {
+  const stateWith = (impaired: number[]) =>
+    cluster(['etcd', 'etcd', serving(impaired, [0, 1, 2])]).step();
+  expect(await stateWith([])).toEqual({
+    reason: 'Progressing',
+    message: '3 of 3 healthy, but binnacle-0 still runs etcd; binnacle-1 still runs etcd',
+  });
+  expect((await stateWith([1])).message).toMatch(/^2 of 3 healthy: binnacle-1 still runs etcd/);
 });
 
 test('a broken link between serving members still holds up a deployment', async () => {

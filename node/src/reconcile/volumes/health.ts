@@ -1,8 +1,10 @@
 // The evidence that a step of a volume replacement needs: these members vote and have every entry.
 import {
   SPARE_ORDINAL,
+  isReady,
   memberContainerOf,
   podProblems,
+  runsEtcd,
   type ClusterView,
 } from '../../kubernetes/index.ts';
 import { isUnused } from './claims.ts';
@@ -26,7 +28,7 @@ export const viewsOf = (slots: readonly Slot[]): ClusterView[] =>
 export function obstaclesAmong(slots: readonly Slot[], state: ClusterState): Obstacle[] {
   const views = viewsOf(slots);
   return slots.flatMap((slot): Obstacle | [] => {
-    const { name, ordinal, claim, report } = slot;
+    const { name, ordinal, claim, pod, report } = slot;
     const isEphemeral = !state.set.spec?.volumeClaimTemplates?.length;
     if (!isEphemeral && (claim === undefined || claim.metadata.deletionTimestamp !== undefined))
       return { text: `${name} has no volume` };
@@ -36,6 +38,12 @@ export function obstaclesAmong(slots: readonly Slot[], state: ClusterState): Obs
         text: `${name} has no volume yet${problem}`,
         unboundClaim: claim.metadata.uid ?? '',
       };
+    if (pod !== undefined && runsEtcd(pod)) {
+      const isSound = ({ voters, impaired }: ClusterView): boolean =>
+        voters.includes(ordinal) && !impaired.includes(ordinal);
+      const isServing = isReady(pod) && views.every(isSound);
+      return { text: `${name} still runs etcd${isServing ? '' : ', and is unhealthy'}`, isServing };
+    }
     if (typeof report === 'string')
       return { text: `${name} ${problem === '' ? report : `is not running${problem}`}` };
     if (report.problem !== null || report.cluster === null) {
