@@ -14,7 +14,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'certificates#rotate-the-ca',
     'disaster-recovery#restore-after-all-volumes-are-lost',
     'disaster-recovery#clone-a-cluster',
-    'migrate-from-bitnami#migrate-from-bitnamis-etcd-chart/4',
+    'migrate-from-bitnami#migrate-with-an-outage/4',
   ],
   [PULUMI]: ['migrate-from-bitnami#prepare-a-pulumi-stack'],
   "needs Bitnami's chart and image": ['migrate-from-bitnami#disable-the-prestop-hook'],

@@ -5,6 +5,7 @@ import { bitnami, snapshotImport } from './kubernetes/migration.ts';
 import { providedCertificates } from './kubernetes/provided-certificates.ts';
 import { lostVolumes, mistakes } from './kubernetes/recovery.ts';
 import { salvage } from './kubernetes/salvage.ts';
+import { takeover } from './kubernetes/takeover.ts';
 import { corruption, diverged } from './local/damage.ts';
 import { backupNames, localCluster, quickStart } from './local/getting-started.ts';
 import { migration } from './local/migration.ts';
@@ -37,4 +38,6 @@ export const KUBERNETES = [
   providedCertificates,
   snapshotImport,
   bitnami,
+  takeover(false),
+  takeover(true),
 ];

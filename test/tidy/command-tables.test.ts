@@ -11,7 +11,7 @@ import { kitProgram } from '../../infra/kit/arguments.ts';
 import { programFor } from '../../node/src/kubectl/plugin.ts';
 
 const loaded = await Promise.all(ENTRIES.map(async ({ load }) => (await load?.()) ?? ABOUT));
-const plugin = programFor(() => Promise.reject(new Error('the cluster was contacted')));
+const plugin = programFor(() => '');
 const kit = kitProgram(() => Promise.reject(new Error('the command ran')));
 const programs = [...new Set(loaded), plugin, kit];
 

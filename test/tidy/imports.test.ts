@@ -66,7 +66,7 @@ const MODULES: Record<string, readonly string[]> = {
   terminal: ['base', 'platform', 'server-flags', 'client'],
   status: ['base', 'wire', 'platform', 'client', 'kubernetes', 'kubeadm'],
   'cluster-config': ['base', 'server-flags', 'kubernetes'],
-  kubectl: ['base', 'wire', 'platform', 'kubernetes', 'status', 'terminal'],
+  kubectl: ['base', 'wire', 'platform', 'kubernetes', 'client', 'reconcile', 'status', 'terminal'],
   local: [
     'base',
     'wire',

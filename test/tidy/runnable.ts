@@ -16,7 +16,7 @@ import { commandsIn } from './typed-commands.ts';
 type Words = readonly string[];
 
 /** `kubectl binnacle`, which is not run. */
-const PLUGIN = programFor(() => Promise.reject(new Error('no cluster')));
+const PLUGIN = programFor(() => '');
 const KIT = kitProgram(() => Promise.resolve(0));
 const scriptsOf = (path: string) =>
   (JSON.parse(textOf(path)) as { scripts: Record<string, string> }).scripts;

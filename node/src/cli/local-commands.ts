@@ -83,10 +83,7 @@ export const LOCAL: Program = {
       summary: 'Operate a cluster on Kubernetes, like `kubectl binnacle`',
       examples: ['binnacle kubectl status -n db'],
       isPassThrough: true,
-      delegate: async () =>
-        (await import('../kubectl/plugin.ts')).programFor(() =>
-          Promise.reject(new Error('help does not run commands')),
-        ),
+      delegate: async () => (await import('../kubectl/plugin.ts')).programFor(() => ''),
       run: async (argv) => (await import('../kubectl/plugin.ts')).runPlugin(argv),
     },
     STATIC_PODS,

@@ -24,6 +24,10 @@ export const readMetrics = (...source: Source): Promise<string> => readPage('/me
 export const readStates = (...source: Source): Promise<StateReport | undefined> =>
   readPage(STATES_PATH, ...source).then(stateReportIn);
 
+/** Major and minor, such as 3.6. Undefined until the members have agreed on one. */
+export const readClusterVersion = (...source: Source): Promise<string | undefined> =>
+  readPage('/version', ...source).then((text) => /"etcdcluster":"(\d+\.\d+)/.exec(text)?.[1]);
+
 async function readPage(path: string, ...source: Source): Promise<string> {
   const [endpoint, tls, timeoutMs] = source;
   const { target, isSecure, isSocket } = parseEndpoint(endpoint, tls !== undefined);

@@ -57,7 +57,7 @@ export async function openConsole(
 /**
  * Keeps draining the output, because kubectl logs every connection and would block on a full pipe.
  */
-function lineWith(child: ChildProcess, wanted: RegExp): Promise<string> {
+export function lineWith(child: ChildProcess, wanted: RegExp): Promise<string> {
   return new Promise((resolve) => {
     const lines = createInterface({ input: child.stdout! }); // stdout is a pipe
     lines.on('line', (line) => wanted.test(line) && resolve(line));

@@ -12,6 +12,7 @@ import { runDoctor } from './doctor.ts';
 import { execIn, memberPod } from './exec.ts';
 import { jobCommands } from './job-commands.ts';
 import { terminal } from './screen.ts';
+import { takeoverCommand } from './takeover/command.ts';
 import type { Command, Program } from '../terminal/program.ts';
 import type { PrintedSet } from './objects.ts';
 
@@ -38,15 +39,19 @@ const PLACE: readonly FlagSpec[] = [
 export async function runPlugin(argv: readonly string[]): Promise<void> {
   try {
     const { values, words } = parseCommandLine(argv, PLACE, 'partial');
-    const find = (): Promise<Target> => findCluster((name) => values.get(name) ?? '');
-    await runProgram(programFor(find), words);
+    await runProgram(
+      programFor((name) => values.get(name) ?? ''),
+      words,
+    );
   } catch (error) {
     if (!(error instanceof FlagError)) throw error;
     reportFailure(new UsageError(error.message));
   }
 }
 
-export function programFor(find: () => Promise<Target>): Program {
+/** @param given returns the value of a flag in PLACE, or '' */
+export function programFor(given: (flag: string) => string): Program {
+  const find = (): Promise<Target> => findCluster(given);
   const inPod = (name: string, summary: string, example: string): Command => ({
     name,
     summary,
@@ -88,25 +93,8 @@ export function programFor(find: () => Promise<Target>): Program {
       ),
       ...jobCommands(find, terminal),
       inPod('recover', 'Recover from a permanent loss of quorum', 'kubectl binnacle recover -n db'),
-      {
-        name: 'console',
-        summary: 'Open the web console for keys, space usage, live changes, leases and health',
-        description: 'The console runs in a member pod and is forwarded to a local port.',
-        examples: ['kubectl binnacle console -n db --port 8080'],
-        flags: [
-          boolFlag(
-            'write',
-            'Allow changes to keys and leases. The console is read-only otherwise.',
-          ),
-          intFlag('port', '0', 'Local port to listen on. 0 picks a free port.'),
-        ],
-        run: async (_, flags) => {
-          const options = { port: flags.number('port'), isWritable: flags.bool('write') };
-          const target = await find();
-          const pod = await memberPod(target);
-          process.exitCode = await openConsole(target.kubectl, { pod, ...options }, terminal);
-        },
-      },
+      consoleCommand(find),
+      takeoverCommand(() => connect(given), terminal),
       inPod(
         'ctl',
         'Run an etcdctl-compatible command',
@@ -116,14 +104,38 @@ export function programFor(find: () => Promise<Target>): Program {
   };
 }
 
-/** @throws Problem if there is no cluster, or there are several and none was selected */
-async function findCluster(given: (flag: string) => string): Promise<Target> {
+function consoleCommand(find: () => Promise<Target>): Command {
+  return {
+    name: 'console',
+    summary: 'Open the web console for keys, space usage, live changes, leases and health',
+    description: 'The console runs in a member pod and is forwarded to a local port.',
+    examples: ['kubectl binnacle console -n db --port 8080'],
+    flags: [
+      boolFlag('write', 'Allow changes to keys and leases. The console is read-only otherwise.'),
+      intFlag('port', '0', 'Local port to listen on. 0 picks a free port.'),
+    ],
+    run: async (_, flags) => {
+      const options = { port: flags.number('port'), isWritable: flags.bool('write') };
+      const target = await find();
+      const pod = await memberPod(target);
+      process.exitCode = await openConsole(target.kubectl, { pod, ...options }, terminal);
+    },
+  };
+}
+
+async function connect(given: (flag: string) => string): Promise<Kubectl> {
   if (!isInstalled('kubectl'))
     throw new Problem('kubectl is not on PATH; see kubernetes.io/docs/tasks/tools to install it');
   const context = given('context');
   const kubeconfig = given('kubeconfig');
   const namespace = given('namespace') || (await namespaceOf(context, kubeconfig));
-  const kubectl = new Kubectl(context, namespace, kubeconfig);
+  return new Kubectl(context, namespace, kubeconfig);
+}
+
+/** @throws Problem if there is no cluster, or there are several and none was selected */
+async function findCluster(given: (flag: string) => string): Promise<Target> {
+  const kubectl = await connect(given);
+  const { namespace } = kubectl;
   const sets = await kubectl.list<PrintedSet>('statefulsets', 'app.kubernetes.io/name=binnacle');
   const names = sets.map(({ metadata }) => metadata.name);
   const wanted = given('cluster-name');

@@ -33,15 +33,22 @@ export async function releaseFieldOwnership(
   }
 }
 
-/** A JSON patch, or undefined if there is nothing to remove. */
-function operationsFor({ metadata }: KubernetesObject): object[] | undefined {
+/** The entries to keep, or undefined if there is nothing to remove. */
+export function withoutUserOwnership({ metadata }: KubernetesObject): object[] | undefined {
   const fields = metadata.managedFields ?? [];
   const rest = fields.filter(
     ({ manager = '', operation, subresource }) =>
       subresource !== 'scale' && !(operation === 'Update' && MANAGERS.includes(manager)),
   );
   // The API server ignores an empty list.
-  if (rest.length === fields.length || rest.length === 0) return undefined;
+  return rest.length === fields.length || rest.length === 0 ? undefined : rest;
+}
+
+/** A JSON patch, or undefined if there is nothing to remove. */
+function operationsFor(object: KubernetesObject): object[] | undefined {
+  const { metadata } = object;
+  const rest = withoutUserOwnership(object);
+  if (rest === undefined) return undefined;
   return [
     // A newer version may have different entries.
     { op: 'test', path: '/metadata/resourceVersion', value: metadata.resourceVersion },

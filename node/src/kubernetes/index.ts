@@ -23,7 +23,7 @@ export * from './member-pods.ts';
 export * from './reconciler-status.ts';
 export { rollForward } from './roll-forward.ts';
 export * from './rollout-gate.ts';
-export { releaseFieldOwnership } from './field-owners.ts';
+export { releaseFieldOwnership, withoutUserOwnership } from './field-owners.ts';
 export * from './rollout-strategy.ts';
 export { runTimeMetadata } from './run-time-objects.ts';
 export * from './types.ts';

@@ -12,9 +12,9 @@ import { oracle } from '../../support/paths.ts';
 import { backupNameIn, type Reader } from '../reader.ts';
 import { assertKeys, deploying, restoreWith, useDefaults, type OnKubernetes } from './site.ts';
 
-const STEP = 'migrate-from-bitnamis-etcd-chart';
+const STEP = 'migrate-with-an-outage';
 
-async function loadEtcd(reader: Reader): Promise<void> {
+export async function loadEtcd(reader: Reader): Promise<void> {
   mkdirSync(reader.path('image'));
   copyFileSync(oracle('etcd-last-release'), reader.path('image/etcd'));
   writeFileSync(reader.path('image/Dockerfile'), 'FROM scratch\nCOPY etcd /etcd\n');
