@@ -85,7 +85,7 @@ test('says how to fix a volume that another user owns', async () => {
   files.exists = () => Promise.reject(Object.assign(new Error('denied'), { code: 'EACCES' }));
   void discovery.run(stopped.signal);
   await pass(0);
-  expect(discovery.problem).toMatch(/^denied; .* chown -R \d+ on the volume$/);
+  expect(discovery.problem).toMatch(/^denied; .* chown -R \d+ on the volume, or set podSpec/);
 });
 
 test('does not start on the volume of a diverged member', async () => {

@@ -237,5 +237,5 @@ function reasonOf(error: unknown): string {
   if (isEtcdError(error, 'TooManyLearners')) return 'waiting for its turn to join';
   if (codeOf(error) !== 'EACCES') return messageOf(error);
   const advice = 'fsGroup does not apply to hostPath and NFS volumes, so run chown -R';
-  return `${messageOf(error)}; ${advice} ${process.getuid?.()} on the volume`;
+  return `${messageOf(error)}; ${advice} ${process.getuid?.()} on the volume, or set podSpec.securityContext.runAsUser to its owner`;
 }
