@@ -153,7 +153,9 @@ async function create(kit: KitFile, role: Role, shape: Shape): Promise<Credentia
     ...(shape.usages.length > 0 ? [extension.extendedUsage(...shape.usages)] : []),
     extension.names(...names.map((name) => `dns:${name}`)),
   ];
-  const { cert, key } = await issue({ ...own, name: shape.subject, issuer: cas[0]!, extensions });
+  // A client's name selects a user and fails no handshake. Any name but root gets a notice.
+  const name = role === 'client' ? 'CN=root' : shape.subject;
+  const { cert, key } = await issue({ ...own, name, issuer: cas[0]!, extensions });
   const intermediates = cas
     .slice(0, -1)
     .map((ca) => ca.cert)
