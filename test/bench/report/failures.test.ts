@@ -26,7 +26,7 @@ test('rows of an earlier run have their own table', () => {
   const earlier = { ...row(GOOD), origin: { commit: '0123456789ab' } as Provenance };
   expect(failureSection([earlier, row(GOOD, 'failure-all-leader-killed')]).slice(3)).toEqual([
     expect.not.stringContaining('01234567'),
-    'Measured on an earlier commit:',
+    'Measured on another commit:',
     expect.stringContaining('01234567'),
   ]);
 });

@@ -68,7 +68,7 @@ export function tablesByRun<T extends { readonly origin?: Row['origin'] }>(
   const earlier = cellsOf(items.filter(({ origin }) => origin !== undefined));
   return [
     ...(latest.length > 1 ? [asMarkdown(latest, 2)] : []),
-    ...(earlier.length > 1 ? ['Measured on an earlier commit:', asMarkdown(earlier, 2)] : []),
+    ...(earlier.length > 1 ? ['Measured on another commit:', asMarkdown(earlier, 2)] : []),
   ];
 }
 
