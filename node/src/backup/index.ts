@@ -26,6 +26,7 @@ export { readSnapshot } from './read-backup.ts';
 export type { Retention } from './retention.ts';
 export { run } from './run.ts';
 export { importSnapshot, save } from './save.ts';
+export { DEFAULT_SETTINGS, readKey, type BackupSettings } from './settings.ts';
 export { surveyMembers } from './source.ts';
 export { kubernetesStatus, statusFile } from './status.ts';
 export { withTemporaryDirectory } from './temporary-directory.ts';

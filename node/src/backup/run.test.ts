@@ -7,6 +7,7 @@ import { loadCatalog } from './catalog.ts';
 import { DirectoryDestination } from './destinations/directory.ts';
 import { manifestObject, manifestText } from './manifest.ts';
 import { run } from './run.ts';
+import { DEFAULT_SETTINGS } from './settings.ts';
 import { recordVerified, statusAfter, statusFile, type StatusSink } from './status.ts';
 import { VERIFIED, manifestAt } from './testing/manifests.ts';
 
@@ -39,13 +40,10 @@ function runFor(name: string, destination: DirectoryDestination): Promise<unknow
   };
   return run({
     access: { name, endpoints: ['http://127.0.0.1:1'], tls: undefined, kind: 'endpoints' },
-    destinationLabel: directory,
-    verify: true,
+    settings: { ...DEFAULT_SETTINGS, url: directory, retention: { count: 2, days: 1 } },
     note: () => {},
     status,
     openDestination: () => Promise.resolve(destination),
-    readKey: () => Promise.resolve(undefined),
-    retention: { count: 2, days: 1 },
   });
 }
 

@@ -3,7 +3,6 @@
 import { messageOf } from '../base/index.ts';
 import type { ClusterAccess } from '../cluster-access/access.ts';
 import { loadCatalog } from './catalog.ts';
-import type { Compression } from './compression.ts';
 import { copyDelay } from './copy-backoff.ts';
 import type { Destination } from './destinations/destination.ts';
 import type { SealingKey } from './encryption.ts';
@@ -13,8 +12,8 @@ import { isOwnedBy } from './owner.ts';
 import { prune } from './prune.ts';
 import { Receipt } from './receipt.ts';
 import { acceptNewCluster } from './replaced.ts';
-import type { Retention } from './retention.ts';
 import { save } from './save.ts';
+import { readKey, type BackupSettings } from './settings.ts';
 import { statusAfter, type RunResult, type StatusSink } from './status.ts';
 import { verify } from './verify.ts';
 import { VOLUME_FULL, reserveSpace } from './volume.ts';
@@ -23,20 +22,9 @@ export interface RunOptions {
   readonly access: ClusterAccess;
   /** Opened during the run, so that an invalid destination is reported like any other failure. */
   readonly openDestination: () => Promise<Destination>;
-  readonly destinationLabel: string;
-  readonly readKey: () => Promise<SealingKey | undefined>;
-  /** The default is none. */
-  readonly compression?: Compression | undefined;
-  readonly retention: Retention;
-  /** If false, backups are not verified. */
-  readonly verify: boolean;
+  readonly settings: BackupSettings;
   /** Accepts this cluster as the successor of one whose data it lacks. */
   readonly accepts?: boolean;
-  /**
-   * Deletes backups before their retention ends if the next one would not fit. Only for a
-   * directory.
-   */
-  readonly prunesWhenFull?: boolean;
   /** Copies the database even though the last copies were in vain. */
   readonly isForced?: boolean;
   readonly isManual?: boolean;
@@ -55,7 +43,7 @@ export async function run(options: RunOptions): Promise<RunReport> {
   const { status } = options;
   let destination: Destination | undefined;
   try {
-    const key = await options.readKey();
+    const key = await readKey(options.settings);
     destination = await options.openDestination();
     const report = await work(options, destination, key);
     await tryToRecord(options, destination, { warning: report.warning });
@@ -81,7 +69,8 @@ async function work(
   destination: Destination,
   key: SealingKey | undefined,
 ): Promise<RunReport> {
-  const { access, retention, note, verify: wanted, accepts, prunesWhenFull = false } = options;
+  const { access, settings, note, accepts } = options;
+  const { retention, verifies, prunesWhenFull } = settings;
   /**
    * Credentials without delete permission are a common safeguard, so a failed prune does not fail
    * the backup.
@@ -99,7 +88,7 @@ async function work(
   };
   let shortage = '';
   const reserve = async (databaseBytes: number): Promise<void> => {
-    const request = { owner: access, databaseBytes, verifies: wanted, prunesWhenFull, key, note };
+    const request = { owner: access, databaseBytes, verifies, prunesWhenFull, key, note };
     if ((await reserveSpace(destination, request)).length > 0) shortage = VOLUME_FULL;
   };
   // Also prune before saving, so that lowering the retention frees up a full destination.
@@ -113,7 +102,7 @@ async function work(
   const receipt = new Receipt();
   let backup = await save(access, destination, {
     reason: 'scheduled',
-    compression: options.compression,
+    settings,
     key,
     note,
     reserve,
@@ -123,7 +112,7 @@ async function work(
   note(
     `saved ${backup.name}: revision ${backup.content.revision} or later, ${backup.data.bytes} bytes`,
   );
-  if (wanted) {
+  if (verifies) {
     backup = await verify(destination, backup, { key, source: access, receipt });
     note(`verified ${backup.name} in ${backup.verified?.tookMs ?? 0} ms`);
   }
@@ -137,7 +126,7 @@ async function work(
  * @throws BackupError Refused
  */
 async function requireUsefulCopy(
-  { access, verify: verifies, prunesWhenFull }: RunOptions,
+  { access, settings: { verifies, prunesWhenFull } }: RunOptions,
   destination: Destination,
   key: SealingKey | undefined,
 ): Promise<void> {
@@ -164,7 +153,7 @@ async function requireUsefulCopy(
  * run's status includes this backup.
  */
 async function tryToRecord(
-  { access, status, destinationLabel, note }: RunOptions,
+  { access, status, settings, note }: RunOptions,
   destination: Destination | undefined,
   outcome: Pick<RunResult, 'error' | 'warning'>,
 ): Promise<void> {
@@ -174,7 +163,7 @@ async function tryToRecord(
     const catalog =
       destination === undefined ? undefined : await loadCatalog(destination).catch(() => undefined);
     const backups = catalog?.backups.filter((backup) => isOwnedBy(backup, access)) ?? [];
-    const result = { backups, destination: destinationLabel, ...outcome };
+    const result = { backups, destination: settings.url, ...outcome };
     const after = statusAfter(before, result, new Date());
     const counts =
       catalog === undefined

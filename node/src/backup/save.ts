@@ -6,7 +6,7 @@ import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import { BULK_CHANNEL } from '../client/options.ts';
 import { DigestedStream } from '../platform/index.ts';
 import { renewMarkers } from './bootstrap-markers.ts';
-import { compress, type Compression } from './compression.ts';
+import { compress } from './compression.ts';
 import { isStored, type Destination } from './destinations/destination.ts';
 import { seal, type SealingKey } from './encryption.ts';
 import { BackupError, ImmutableError, isBackupError, unlessImmutable } from './errors.ts';
@@ -20,6 +20,7 @@ import {
 import { readSnapshot, type StoredSnapshot } from './read-backup.ts';
 import type { Receipt } from './receipt.ts';
 import { replacedBackup } from './replaced.ts';
+import { DEFAULT_SETTINGS, type BackupSettings } from './settings.ts';
 import { pinnedSnapshot } from './snapshot-stream.ts';
 import {
   chooseMember,
@@ -42,8 +43,8 @@ export interface SaveOptions {
   readonly reason: string;
   readonly restore?: Manifest['restore'];
   readonly marks?: Pick<Manifest, 'isRepair' | 'isManual' | 'prunesWhenFull'>;
-  /** The default is none. */
-  readonly compression?: Compression | undefined;
+  /** The default is `DEFAULT_SETTINGS`. */
+  readonly settings?: BackupSettings | undefined;
   /** Encrypts the data before it leaves this process. */
   readonly key?: SealingKey | undefined;
   readonly note?: (line: string) => void;
@@ -129,9 +130,8 @@ export async function importSnapshot(
   options: Omit<SaveOptions, 'reason'>,
 ): Promise<Manifest> {
   await destination.prepare();
-  const { key, compression } = options;
-  const stored = await upload(snapshot, destination, { key, compression, now: new Date() });
-  const copy = readSnapshot(destination, stored, key);
+  const stored = await upload(snapshot, destination, { ...options, now: new Date() });
+  const copy = readSnapshot(destination, stored, options.key);
   return withTemporaryMember(copy, async ({ client, endpoint }) => {
     const [member] = await surveyMembers(client);
     const content = await contentMark(client, endpoint);
@@ -145,7 +145,7 @@ export async function importSnapshot(
   });
 }
 
-interface UploadOptions extends Pick<SaveOptions, 'key' | 'compression' | 'receipt'> {
+interface UploadOptions extends Pick<SaveOptions, 'key' | 'settings' | 'receipt'> {
   readonly now: Date;
   /** An estimate, for progress reporting. */
   readonly snapshotBytes?: number;
@@ -154,9 +154,10 @@ interface UploadOptions extends Pick<SaveOptions, 'key' | 'compression' | 'recei
 async function upload(
   snapshot: AsyncIterable<Uint8Array>,
   destination: Destination,
-  { key, compression, receipt, now, snapshotBytes }: UploadOptions,
+  { key, settings, receipt, now, snapshotBytes }: UploadOptions,
 ): Promise<StoredSnapshot & Pick<Manifest, 'savedAt'>> {
   const name = newBackupName(now);
+  const { compression } = settings ?? DEFAULT_SETTINGS;
   const isCompressed = compression === 'zstd';
   const object = dataObject(name, key !== undefined, isCompressed);
   const plain = new DigestedStream(snapshot, () => {

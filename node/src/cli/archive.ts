@@ -12,19 +12,11 @@ import { Client } from '../client/index.ts';
 import { archiveSummary } from '../client/archive-summary.ts';
 import type { KitFile } from '../kubernetes/index.ts';
 import { durationMs } from '../server-flags/duration.ts';
+import { accessOf, kitFile } from './backup/cluster.ts';
+import { CLUSTER_FLAGS, COMPRESSION, KEY_FILE, destinationArgument } from './backup/flags.ts';
 import { kitStatus } from './backup/kit-status.ts';
 import { printBackups } from './backup/list.ts';
-import {
-  CLUSTER_FLAGS,
-  COMPRESSION,
-  KEY_FILE,
-  accessOf,
-  compressionOf,
-  destinationArgument,
-  destinationOf,
-  keyOf,
-  kitFile,
-} from './backup/settings.ts';
+import { settingsOf } from './backup/settings.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, durationFlag, intFlag, type Flags } from '../terminal/flags.ts';
 import { loginOf } from '../terminal/login.ts';
@@ -102,23 +94,13 @@ async function archive(given: string, flags: Flags, kit: KitFile | undefined): P
     allowsUnencrypted: flags.bool('allow-unencrypted') || kit !== undefined,
   };
   if (settings.baseEntries < 100) throw new UsageError('--base-entries must be at least 100');
-  const compression = compressionOf(flags, kit);
-  const url = destinationOf(given, kit);
+  const backup = await settingsOf(given, flags, kit, 'named-only');
   const access = await accessResolver(flags, kit);
-  const destination = await openDestination(url);
+  const destination = await openDestination(backup.url);
   const isInPod = kit !== undefined && (process.env['KUBERNETES_SERVICE_HOST'] ?? '') !== '';
-  const status = isInPod ? kitStatus(url, flags, kit, note) : undefined;
+  const status = isInPod ? kitStatus(backup.url, flags, kit, note) : undefined;
   try {
-    const options = {
-      access,
-      destination,
-      readKey: () => keyOf(flags, kit),
-      compression,
-      settings,
-      verifies: !flags.bool('skip-verify') && kit?.backup?.verify !== false,
-      status,
-      note,
-    };
+    const options = { access, destination, backup, settings, status, note };
     if (flags.bool('base-backup')) {
       const { name } = await takeBaseBackup({ ...options, signal: new AbortController().signal });
       const saved = (await loadCatalog(destination)).backups.filter((one) => one.name === name);

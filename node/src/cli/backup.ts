@@ -1,19 +1,21 @@
 // `binnacle backup`: verified backups of a running cluster in a directory or a bucket.
 import {
+  DEFAULT_SETTINGS,
   choose,
   loadArchive,
   ownedBy,
   prune,
+  readKey,
   startedAtMs,
   verify,
+  type BackupSettings,
   type Manifest,
 } from '../backup/index.ts';
 import { sizeText } from '../base/index.ts';
 import { SOURCE_CLUSTER, archiveSource, sourceOwnerOf } from './backup/archive-flags.ts';
 import { CHANGES_FLAGS, printChanges } from './backup/changes.ts';
+import { selectedKit } from './backup/cluster.ts';
 import { runExport } from './backup/export.ts';
-import { printBackups, printCatalog } from './backup/list.ts';
-import { withLocalBackups } from './backup/local-defaults.ts';
 import {
   CLUSTER_FLAGS,
   COMPRESSION,
@@ -22,12 +24,9 @@ import {
   SECONDARY,
   choiceFlags,
   destinationArgument,
-  destinationOf,
-  keyOf,
-  ownerOf,
-  retentionOf,
-  selectedKit,
-} from './backup/settings.ts';
+} from './backup/flags.ts';
+import { printBackups, printCatalog } from './backup/list.ts';
+import { settingsOf } from './backup/settings.ts';
 import { concurrentBases, verifyArchive } from './backup/verify-archive.ts';
 import { openWatched } from './backup/watched-destination.ts';
 import { runSave, runSchedule } from './backup/write.ts';
@@ -47,7 +46,7 @@ const RUN_FLAGS = [
   boolFlag('force', 'Copy the database even if the last copies failed a short time ago.'),
   textFlag(
     'status-file',
-    'backup-status.json',
+    DEFAULT_SETTINGS.statusFile,
     'Path to the file that records the result of the last run.',
   ),
 ];
@@ -76,7 +75,7 @@ const COMMANDS: readonly Command[] = [
         'Size of the snapshot on standard input, to free space for it on a full backup volume.',
       ),
     ],
-    run: atDestination(runSave, 'save'),
+    run: (args, flags) => runSave(destinationArgument(args), flags),
   },
   {
     name: 'run',
@@ -84,7 +83,7 @@ const COMMANDS: readonly Command[] = [
     summary: 'Save, verify and prune backups, and record the result (for scheduled jobs)',
     examples: ['binnacle backup run /var/backups/binnacle --keep 14 --keep-days 3'],
     flags: RUN_FLAGS,
-    run: atDestination(runSchedule, 'save'),
+    run: (args, flags) => runSchedule(destinationArgument(args), flags),
   },
   {
     name: 'accept',
@@ -94,7 +93,7 @@ const COMMANDS: readonly Command[] = [
       "Takes a backup as `run` does. From then on, restores select the new cluster by default, and the earlier cluster's backups expire.",
     examples: ['binnacle backup accept /var/backups/binnacle'],
     flags: RUN_FLAGS,
-    run: atDestination((given, flags) => runSchedule(given, flags, true), 'save'),
+    run: (args, flags) => runSchedule(destinationArgument(args), flags, true),
   },
   {
     name: 'list',
@@ -174,8 +173,7 @@ const COMMANDS: readonly Command[] = [
       ...choiceFlags('at-revision'),
       KEY_FILE,
     ],
-    run: (args, flags) =>
-      args.length === 0 ? runExport('', flags) : atDestination(runExport)(args, flags),
+    run: (args, flags) => runExport(destinationArgument(args), flags),
   },
 ];
 
@@ -189,33 +187,31 @@ export const BACKUP: Program = {
 };
 
 function atDestination(
-  work: (given: string, flags: Flags) => Promise<void>,
-  use?: 'save',
+  work: (settings: BackupSettings, flags: Flags) => Promise<void>,
 ): Command['run'] {
-  return async (args, flags) =>
-    work(...(await withLocalBackups(destinationArgument(args), flags, use)));
+  return async (args, flags) => {
+    const given = destinationArgument(args);
+    await work(await settingsOf(given, flags, await selectedKit(flags)), flags);
+  };
 }
 
-async function runList(given: string, flags: Flags): Promise<void> {
-  const kit = await selectedKit(flags);
-  using destination = await openWatched(destinationOf(given, kit));
-  await printCatalog(destination, flags, kit);
+async function runList(settings: BackupSettings, flags: Flags): Promise<void> {
+  using destination = await openWatched(settings.url);
+  await printCatalog(destination, settings, flags);
 }
 
-async function runChanges(given: string, flags: Flags): Promise<void> {
-  const kit = await selectedKit(flags);
-  using destination = await openWatched(destinationOf(given, kit));
-  await printChanges(destination, flags, kit);
+async function runChanges(settings: BackupSettings, flags: Flags): Promise<void> {
+  using destination = await openWatched(settings.url);
+  await printChanges(destination, settings, flags);
 }
 
-async function runVerify(given: string, flags: Flags): Promise<void> {
+async function runVerify(settings: BackupSettings, flags: Flags): Promise<void> {
   if (flags.bool('all')) rejectFlags(flags, ['name'], 'with --all');
   const name = backupSelector([], flags, ['name'])?.value;
-  const kit = await selectedKit(flags);
-  const key = await keyOf(flags, kit);
-  using destination = await openWatched(destinationOf(given, kit));
+  const key = await readKey(settings);
+  using destination = await openWatched(settings.url);
   const catalog = await loadArchive(destination, flags.bool('all') ? { sinceMs: -Infinity } : {});
-  const owner = sourceOwnerOf(flags) ?? ownerOf(flags, kit);
+  const owner = sourceOwnerOf(flags) ?? settings.owner;
   const choice = { ...(name === undefined ? {} : { name }), owner, allowUnverified: true };
   const chosen = flags.bool('all')
     ? ownedBy(catalog.backups, owner).filter(
@@ -239,12 +235,11 @@ async function runVerify(given: string, flags: Flags): Promise<void> {
     );
 }
 
-async function runPrune(given: string, flags: Flags): Promise<void> {
-  const kit = await selectedKit(flags);
-  using destination = await openWatched(destinationOf(given, kit));
+async function runPrune(settings: BackupSettings, flags: Flags): Promise<void> {
+  using destination = await openWatched(settings.url);
   const dryRun = flags.bool('dry-run');
-  const owner = ownerOf(flags, kit);
-  const pruned = await prune(destination, retentionOf(flags, kit), { owner, dryRun });
+  const { owner, retention } = settings;
+  const pruned = await prune(destination, retention, { owner, dryRun });
   const verb = dryRun ? 'would delete' : 'deleted';
   for (const { name, data } of pruned.deleted) {
     process.stdout.write(`${verb} ${name} (${sizeText(data.bytes)})\n`);

@@ -12,7 +12,7 @@ import {
   type KitBootstrap,
   type KitFile,
 } from '../kubernetes/index.ts';
-import { kitFile } from './backup/settings.ts';
+import { kitFile } from './backup/cluster.ts';
 import { runRestore } from '../recovery/bootstrap-from/run-restore.ts';
 import { bootstrapSource } from '../recovery/bootstrap-from/source.ts';
 import { UsageError } from '../terminal/errors.ts';

@@ -1,6 +1,5 @@
 // The commands that the image leaves out: `up`, `status`, `stop` and `env`, which manage the
 // cluster in the current directory, and `kubectl` and `static-pods`.
-import { join } from 'node:path';
 import { messageOf, printableLines } from '../base/index.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import type { Command, Program } from '../terminal/commands.ts';
@@ -100,15 +99,13 @@ export const LOCAL: Program = {
 export async function localBackups(directory: string) {
   const paths = new Paths(directory);
   const config = parseLocalConfig(await readTextFile(paths.configFile, 'configuration'));
-  const { retention, compression, verify } = config.backup;
-  const flags = {
-    keep: `${retention.count}`,
-    'keep-days': `${retention.days}`,
-    compression,
-    'skip-verify': `${!verify}`,
-    'status-file': join(paths.root, 'backup-status.json'),
+  const notes = unusedBackupSettings(paths, config);
+  return {
+    ...ownLocation(paths, config),
+    backup: config.backup,
+    stateDirectory: paths.root,
+    notes,
   };
-  return { ...ownLocation(paths, config), flags, notes: unusedBackupSettings(paths, config) };
 }
 
 /** For `doctor`. */

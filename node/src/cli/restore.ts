@@ -1,6 +1,7 @@
 // `binnacle restore`: turns the command line into a request for recovery/restore.ts, and prints the
 // outcome.
 import { existsSync } from 'node:fs';
+import { readKey } from '../backup/index.ts';
 import { restore } from '../recovery/index.ts';
 import {
   SELECTION_FLAGS,
@@ -10,24 +11,15 @@ import {
   sourceOwnerOf,
   timelineOf,
 } from './backup/archive-flags.ts';
-import {
-  CLUSTER_FLAGS,
-  COMPRESSION,
-  KEY_FILE,
-  SECONDARY,
-  choiceOf,
-  destinationOf,
-  keyOf,
-  ownerOf,
-  selectedKit,
-} from './backup/settings.ts';
+import { selectedKit } from './backup/cluster.ts';
+import { CLUSTER_FLAGS, COMPRESSION, KEY_FILE, SECONDARY, choiceOf } from './backup/flags.ts';
+import { settingsOf } from './backup/settings.ts';
 import { openWatched } from './backup/watched-destination.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { restoreDefaults } from './kubeadm/defaults.ts';
 import { POLICY_FLAGS, checkUndo, modeOf, targetOf } from './restore/target.ts';
 import { printOutcome, terminalOperator } from './restore/terminal.ts';
-import { withLocalBackups } from './backup/local-defaults.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { note } from '../terminal/progress.ts';
 import { soleCommand } from '../terminal/program.ts';
@@ -141,27 +133,27 @@ export const RESTORE = soleCommand({
   run: (args, flags) => runRestore(args, flags),
 });
 
-async function runRestore(args: readonly string[], typed: Flags): Promise<void> {
+async function runRestore(args: readonly string[], flags: Flags): Promise<void> {
   const [name = ''] = args;
   const isPath = name.includes('/') || (!/^\d{8}T/.test(name) && existsSync(name));
-  if (isPath && !typed.isGiven('from'))
+  if (isPath && !flags.isGiven('from'))
     throw new UsageError(`${name} is a location, not the name of a backup; use --from ${name}`);
-  // An unset shell variable must not select the default location.
-  const isEmpty = typed.isGiven('from') && typed.text('from') === '';
-  const [from, flags] = isEmpty ? ['', typed] : await withLocalBackups(typed.text('from'), typed);
   const wanted = choiceOf(flags, 'revision', args);
   if (wanted.name !== undefined) rejectFlags(flags, ['timeline'], 'with a backup name');
   if (flags.bool('undo')) checkUndo(args, flags);
   const mode = modeOf(flags);
   const kit = await selectedKit(flags);
-  const key = await keyOf(flags, kit);
-  const url = destinationOf(from, kit);
-  using destination = await openWatched(url, OUTAGE_MS);
-  const target = await targetOf(mode, flags, kit);
+  const from = flags.text('from');
+  // An unset shell variable must not select the default location.
+  const isEmpty = flags.isGiven('from') && from === '';
+  const settings = await settingsOf(from, flags, kit, isEmpty ? 'named-only' : 'read');
+  const key = await readKey(settings);
+  using destination = await openWatched(settings.url, OUTAGE_MS);
+  const target = await targetOf(mode, flags, kit, settings);
   const request = {
     source: archiveSource(destination, key, flags.bool('allow-unverified')),
     choice: { ...wanted, owner: sourceOwnerOf(flags), timeline: timelineOf(flags) },
-    owner: target.kind === 'new-cluster' ? ownerOf(flags, kit) : target.access,
+    owner: target.kind === 'new-cluster' ? settings.owner : target.access,
     target,
     isPlanOnly: flags.bool('plan'),
   };

@@ -62,8 +62,11 @@ export class Archiver {
   async configure(config: ClusterConfig): Promise<void> {
     const { continuous, archive, compression } = config.backup;
     const location = ownLocation(this.paths, config);
-    const settings = [`--interval=${archive.interval}`, `--window=${archive.recoveryWindow}`];
-    if (compression !== 'none') settings.push(`--compression=${compression}`);
+    const settings = [
+      `--interval=${archive.interval}`,
+      `--window=${archive.recoveryWindow}`,
+      `--compression=${compression}`,
+    ];
     const args = continuous ? ['archive', location.url, ...settings, ...keyFlags(location)] : [];
     if (args.join('\n') === this.args.join('\n')) return;
     await this.process.stop();

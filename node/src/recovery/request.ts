@@ -1,5 +1,5 @@
 // What a restore is given, and how it reaches the person who runs it.
-import type { ArchiveCatalog, ArchiveSource, Compression, Owner } from '../backup/index.ts';
+import type { ArchiveCatalog, ArchiveSource, BackupSettings, Owner } from '../backup/index.ts';
 import type { ClusterAccess } from '../cluster-access/access.ts';
 import type { KitFile } from '../kubernetes/index.ts';
 import type { LostCluster } from './in-place/lost-cluster.ts';
@@ -32,8 +32,8 @@ export interface InPlaceTarget {
   readonly isUndo: boolean;
   readonly revisionBump: number;
   readonly takesSafetyBackup: boolean;
-  /** Of the safety backup. The default is none. */
-  readonly compression?: Compression;
+  /** For the safety backup. */
+  readonly settings: BackupSettings;
   readonly allowsAbsent: boolean;
   /** Fails unless all volumes are empty. */
   readonly requiresEmpty: boolean;

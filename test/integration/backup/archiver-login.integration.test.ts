@@ -2,7 +2,7 @@
 // is enabled.
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { openDestination, runArchiver } from '../../../node/src/backup/index.ts';
+import { DEFAULT_SETTINGS, openDestination, runArchiver } from '../../../node/src/backup/index.ts';
 import type { ClusterAccess } from '../../../node/src/cluster-access/access.ts';
 import { Client } from '../../../node/src/client/index.ts';
 import { startCluster } from '../../support/cluster.ts';
@@ -21,10 +21,11 @@ test('the archiver loads a new login before it needs it', { timeout: 3 * WAIT_MS
   let loaded = access;
   const notes: string[] = [];
   const stop = new AbortController();
+  const url = join(cluster.directory, 'archive');
   const running = runArchiver({
     access: () => Promise.resolve((loaded = access)),
-    destination: await openDestination(join(cluster.directory, 'archive')),
-    readKey: () => Promise.resolve(undefined),
+    destination: await openDestination(url),
+    backup: { ...DEFAULT_SETTINGS, url, verifies: false },
     settings: {
       intervalMs: 100,
       windowMs: 0,
@@ -32,7 +33,6 @@ test('the archiver loads a new login before it needs it', { timeout: 3 * WAIT_MS
       baseEntries: 1e6,
       holdMs: HOUR_MS,
     },
-    verifies: false,
     note: (line) => notes.push(line),
     signal: stop.signal,
   });

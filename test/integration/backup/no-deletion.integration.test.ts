@@ -4,7 +4,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { loadCatalog, openDestination, run, statusFile } from '../../../node/src/backup/index.ts';
+import {
+  DEFAULT_SETTINGS,
+  loadCatalog,
+  openDestination,
+  run,
+  statusFile,
+} from '../../../node/src/backup/index.ts';
 import { startCluster } from '../../support/cluster.ts';
 
 test('a run that cannot delete old backups or write its status still succeeds, so it is not retried', async () => {
@@ -19,10 +25,12 @@ test('a run that cannot delete old backups or write its status still succeeds, s
       run({
         access: { name: 'shop', endpoints: cluster.endpoints, tls: undefined, kind: 'endpoints' },
         openDestination: () => Promise.resolve(destination),
-        readKey: () => Promise.resolve(undefined),
-        retention: { count: 1, days: 0 },
-        destinationLabel: directory,
-        verify: false,
+        settings: {
+          ...DEFAULT_SETTINGS,
+          url: directory,
+          retention: { count: 1, days: 0 },
+          verifies: false,
+        },
         status,
         note: (line) => notes.push(line),
       });

@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openDestination, save } from '../../../node/src/backup/index.ts';
+import { DEFAULT_SETTINGS, openDestination, save } from '../../../node/src/backup/index.ts';
 import type { ClusterAccess } from '../../../node/src/cluster-access/access.ts';
 import { kitCluster } from '../../../node/src/cluster-access/kit-cluster.ts';
 import {
@@ -189,6 +189,7 @@ export class Installation {
           isUndo: false,
           revisionBump: 1000,
           takesSafetyBackup: false,
+          settings: { ...DEFAULT_SETTINGS, url: this.destination },
           allowsAbsent: false,
           requiresEmpty: false,
         },

@@ -7,11 +7,11 @@ import type { Destination } from '../destinations/destination.ts';
 import type { SealingKey } from '../encryption.ts';
 import { serviceOf } from '../destinations/urls.ts';
 import { loadCatalog } from '../catalog.ts';
-import type { Compression } from '../compression.ts';
 import { copyDelay } from '../copy-backoff.ts';
 import { BackupError } from '../errors.ts';
 import { Receipt } from '../receipt.ts';
 import { save } from '../save.ts';
+import { readKey, type BackupSettings } from '../settings.ts';
 import { stalledLast, surveyMembers, withProgress, type SourceMember } from '../source.ts';
 import { recordVerified, type StatusSink } from '../status.ts';
 import { verify } from '../verify.ts';
@@ -31,11 +31,9 @@ export interface ArchiverOptions {
   /** Called again every two seconds: the login, TLS settings and members change. */
   readonly access: () => Promise<ClusterAccess>;
   readonly destination: Destination;
-  readonly readKey: () => Promise<SealingKey | undefined>;
-  /** Of base backups. The default is none. */
-  readonly compression?: Compression | undefined;
+  /** The keys encrypt the log too. The other settings apply to base backups. */
+  readonly backup: BackupSettings;
   readonly settings: Omit<ArchiveSettings, 'mergeCount'>;
-  readonly verifies: boolean;
   /** Where verified base backups are recorded. */
   readonly status?: StatusSink | undefined;
   readonly note: (line: string) => void;
@@ -102,14 +100,14 @@ async function withArchiver<T>(
       receipt = new Receipt();
       return save(access, destination, {
         reason: 'archive',
-        compression: options.compression,
+        settings: options.backup,
         key: await key(),
         memberIds,
         marks,
         receipt,
       });
     },
-    verify: options.verifies
+    verify: options.backup.verifies
       ? async (backup) =>
           verify(destination, backup, { key: await key(), receipt, signal }).finally(record)
       : undefined,
@@ -196,14 +194,17 @@ class Connection {
 }
 
 /** Keeps the previous key while the file cannot be read. */
-async function reloading({ readKey, note }: ArchiverOptions): Promise<ArchiverOptions['readKey']> {
-  let key = await readKey();
+async function reloading({
+  backup,
+  note,
+}: ArchiverOptions): Promise<() => Promise<SealingKey | undefined>> {
+  let key = await readKey(backup);
   let readAtMs = performance.now();
   return async () => {
     if (performance.now() - readAtMs < KEY_RELOAD_MS) return key;
     readAtMs = performance.now();
     try {
-      const current = await readKey();
+      const current = await readKey(backup);
       if (current === undefined && key !== undefined) throw new Error('no key is configured');
       if (current?.id !== key?.id) note(`now encrypting with key ${current?.id ?? 'none'}`);
       key = current;

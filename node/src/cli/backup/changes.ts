@@ -4,15 +4,16 @@ import {
   BackupError,
   coverageOf,
   loadArchive,
+  readKey,
   recoverableRanges,
   selectTimelines,
   timeText,
   type Coverage,
+  type BackupSettings,
   type Destination,
 } from '../../backup/index.ts';
 import { listChanges, type Change } from '../../recovery/index.ts';
 import { base64FromBytes, textFromUtf8 } from '../../base/index.ts';
-import type { KitFile } from '../../kubernetes/index.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 import { formatOf, jsonText, printRows, type Format } from '../../terminal/output.ts';
@@ -27,7 +28,7 @@ import {
   sourceOwnerOf,
   timelineOf,
 } from './archive-flags.ts';
-import { KEY_FILE, keyOf, ownerOf } from './settings.ts';
+import { KEY_FILE } from './flags.ts';
 import { checkZone, timeOf } from './time.ts';
 
 export const CHANGES_FLAGS: readonly FlagSpec[] = [
@@ -48,8 +49,8 @@ const WIDTHS = [24, 11, 6, 10];
 
 export async function printChanges(
   destination: Destination,
+  settings: BackupSettings,
   flags: Flags,
-  kit: KitFile | undefined,
 ): Promise<void> {
   const query = {
     selection: selectionOf(flags),
@@ -57,9 +58,9 @@ export async function printChanges(
     untilMs: boundOf(flags, 'until') ?? Infinity,
   };
   if (query.sinceMs > query.untilMs) throw new UsageError('--since is later than --until');
-  const source = archiveSource(destination, await keyOf(flags, kit));
+  const source = archiveSource(destination, await readKey(settings));
   const catalog = await loadArchive(destination, query);
-  const owner = sourceOwnerOf(flags) ?? ownerOf(flags, kit);
+  const owner = sourceOwnerOf(flags) ?? settings.owner;
   const timelines = selectTimelines(
     catalog,
     { owner, timeline: timelineOf(flags) },

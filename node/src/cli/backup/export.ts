@@ -1,21 +1,21 @@
 // `binnacle backup export`: keys of the running cluster or of a backup, as NDJSON.
 import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
-import { choose, loadCatalog, readSnapshot, withTemporaryMember } from '../../backup/index.ts';
+import {
+  choose,
+  loadCatalog,
+  readKey,
+  readSnapshot,
+  withTemporaryMember,
+} from '../../backup/index.ts';
 import { exportLines } from '../../client/export.ts';
 import { openClient } from '../../cluster-access/access.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
-import {
-  accessOf,
-  choiceFlags,
-  choiceOf,
-  destinationOf,
-  keyOf,
-  ownerOf,
-  selectedKit,
-} from './settings.ts';
+import { accessOf, selectedKit } from './cluster.ts';
+import { choiceFlags, choiceOf } from './flags.ts';
+import { settingsOf } from './settings.ts';
 import { checkZone } from './time.ts';
 import { openWatched } from './watched-destination.ts';
 
@@ -30,12 +30,13 @@ export async function runExport(given: string, flags: Flags): Promise<void> {
     await writeLines(exportLines(client, options), output);
     return;
   }
-  const key = await keyOf(flags, kit);
+  const settings = await settingsOf(given, flags, kit);
+  const key = await readKey(settings);
   if (flags.text('time') !== '') checkZone(flags, 'time', false);
-  using destination = await openWatched(destinationOf(given, kit));
+  using destination = await openWatched(settings.url);
   const backup = choose(
     await loadCatalog(destination),
-    { ...choiceOf(flags, 'at-revision'), owner: ownerOf(flags, kit) },
+    { ...choiceOf(flags, 'at-revision'), owner: settings.owner },
     destination.label,
   );
   const snapshot = readSnapshot(destination, backup, key);

@@ -9,30 +9,30 @@ import {
   loadArchive,
   ownedBy,
   ownerText,
+  readKey,
   withKeys,
   type ArchiveCatalog,
+  type BackupSettings,
   type Catalog,
   type Coverage,
   type Destination,
   type Manifest,
 } from '../../backup/index.ts';
 import { messageOf, printableLines, sizeText } from '../../base/index.ts';
-import type { KitFile } from '../../kubernetes/index.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { formatOf, printRows, type Rows } from '../../terminal/output.ts';
 import { note } from '../../terminal/progress.ts';
 import { alignedLines } from '../../terminal/table.ts';
 import { sourceOwnerOf } from './archive-flags.ts';
 import { boundOf } from './changes.ts';
-import { keyOf } from './settings.ts';
 
 export async function printCatalog(
   destination: Destination,
+  settings: BackupSettings,
   flags: Flags,
-  kit: KitFile | undefined,
 ): Promise<void> {
   const catalog = await loadArchive(destination, { sinceMs: boundOf(flags, 'since') });
-  const keyIds = await configuredKeyIds(flags, kit);
+  const keyIds = await configuredKeyIds(settings);
   const owner = sourceOwnerOf(flags);
   const timelines = ownedBy(catalog.timelines, owner);
   // Without a key file, it is unknown which keys exist.
@@ -78,9 +78,9 @@ function rangeRows(coverage: readonly Coverage[]): Rows {
 }
 
 /** Listing does not need the keys. */
-async function configuredKeyIds(flags: Flags, kit: KitFile | undefined): Promise<string[]> {
+async function configuredKeyIds(settings: BackupSettings): Promise<string[]> {
   try {
-    return keyIdsOf(await keyOf(flags, kit));
+    return keyIdsOf(await readKey(settings));
   } catch (error) {
     note(messageOf(error));
     return [];

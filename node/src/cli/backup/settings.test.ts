@@ -1,32 +1,209 @@
-import { afterEach, expect, test, vi } from 'vitest';
+// Which source decides each setting of a backup command.
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { clusterSchema } from '../../cluster-config/index.ts';
 import type { KitFile } from '../../kubernetes/index.ts';
+import { Paths } from '../../local/paths.ts';
+import { newState, writeState } from '../../local/state.ts';
 import { parseLine } from '../../terminal/flags.ts';
-import { COMPRESSION, SECONDARY, compressionOf, isStartedByHand, selectedKit } from './settings.ts';
+import { BACKUP } from '../backup.ts';
+import { RESTORE, RESTORE_FLAGS } from '../restore.ts';
+import { settingsOf, type Use } from './settings.ts';
 
-const flagsOf = (...argv: string[]) => parseLine(argv, [COMPRESSION, SECONDARY]).flags;
-const kit = { backup: { compression: 'zstd' } } as KitFile; // no other field is read
+const RUN_FLAGS = [...BACKUP.flags, ...BACKUP.commands.find(({ name }) => name === 'run')!.flags!];
 
-afterEach(() => void vi.unstubAllEnvs());
+let directory = '';
+let kit: KitFile | undefined;
 
-test('--compression overrides kit.json, which overrides the default', () => {
-  expect(compressionOf(flagsOf(), undefined)).toBe('none');
-  expect(compressionOf(flagsOf(), kit)).toBe('zstd');
-  expect(compressionOf(flagsOf('--compression=none'), kit)).toBe('none');
-  expect(() => compressionOf(flagsOf('--compression=gzip'), kit)).toThrow('one of none, zstd');
+beforeEach(() => {
+  directory = fs.mkdtempSync(join(tmpdir(), 'binnacle-settings-'));
+  kit = undefined;
+  vi.spyOn(process, 'cwd').mockReturnValue(directory);
+  vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  vi.stubEnv('BINNACLE_KUBERNETES_DIR', directory);
+  fs.writeFileSync(join(directory, 'local.key'), 'ab'.repeat(32));
 });
 
-test('--secondary is rejected outside Kubernetes', async () => {
-  await expect(selectedKit(flagsOf('--secondary'))).rejects.toThrow('only on Kubernetes');
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+  fs.rmSync(directory, { recursive: true });
 });
 
-test.each([
-  ['db-backup-29981010-', false],
-  ['db-secondary-29981010-', false],
-  [`${'a'.repeat(39)}-secondary-29981010-`, false],
-  [`${'a'.repeat(40)}-secondary-29981010-`, false],
-  ['db-secondary-1799027206-', true],
-  ['db-backup-0104-0155-3fa9-', true],
-])('a pod named after %s was started by hand: %s', (prefix, isManual) => {
-  vi.stubEnv('POD_NAME', `${prefix.slice(0, 58)}x7k2p`);
-  expect(isStartedByHand(kit)).toBe(isManual);
+/** Each source sets every value to one of its own, where the type allows that. */
+const SOURCES = {
+  nothing() {},
+  kit() {
+    const backup = {
+      destination: { kind: 'volume', path: '/kit' },
+      encryptionKeyFile: join(directory, 'kit.key'),
+      compression: 'zstd',
+      retention: { count: 11, days: 12 },
+      verify: false,
+      pruneWhenFull: true,
+    };
+    kit = { name: 'of-kit', namespace: 'shop', backup } as KitFile;
+  },
+  node() {
+    const flags = [
+      '--destination=/node',
+      '--cluster-name=of-node',
+      `--encryption-key-file=${join(directory, 'node.key')}`,
+      '--compression=zstd',
+      '--keep=21',
+      '--keep-days=22',
+      '--status-file=/node.json',
+    ];
+    fs.mkdirSync(join(directory, 'manifests'));
+    const manifest = flags.map((flag) => `- ${flag}\n`).join('');
+    fs.writeFileSync(join(directory, 'manifests/binnacle-backup.yaml'), manifest);
+  },
+  local() {
+    const paths = new Paths(directory);
+    fs.mkdirSync(paths.root);
+    writeState(paths, newState(clusterSchema.parse({}), 'token'));
+    const backup = {
+      encryption: { keyFile: 'local.key' },
+      compression: 'zstd',
+      retention: { count: 31, days: 32 },
+      verify: false,
+    };
+    fs.writeFileSync(paths.configFile, JSON.stringify({ backup }));
+  },
+};
+
+/** Paths are relative to the working directory, where they are inside it. */
+async function resolved(line: string, use: Use = 'save') {
+  const { words, flags } = parseLine(line.split(' ').filter(Boolean), RUN_FLAGS);
+  const settings = await settingsOf(words[0] ?? '', flags, kit, use);
+  return JSON.parse(JSON.stringify(settings).replaceAll(`${directory}/`, ''));
+}
+
+const DEFAULTS = {
+  url: 'named',
+  keyFiles: [],
+  compression: 'none',
+  retention: { count: 28, days: 7 },
+  verifies: true,
+  prunesWhenFull: false,
+  statusFile: 'backup-status.json',
+};
+const OF_KIT = {
+  ...DEFAULTS,
+  url: '/kit',
+  keyFiles: ['kit.key'],
+  compression: 'zstd',
+  retention: { count: 11, days: 12 },
+  verifies: false,
+  prunesWhenFull: true,
+  owner: { name: 'of-kit', namespace: 'shop' },
+};
+const OF_NODE = {
+  ...DEFAULTS,
+  url: '/node',
+  keyFiles: ['node.key'],
+  compression: 'zstd',
+  retention: { count: 21, days: 22 },
+  owner: { name: 'of-node' },
+  statusFile: '/node.json',
+};
+const OF_LOCAL = {
+  ...DEFAULTS,
+  url: '.binnacle/backups',
+  keyFiles: ['local.key'],
+  compression: 'zstd',
+  retention: { count: 31, days: 32 },
+  verifies: false,
+  statusFile: '.binnacle/backup-status.json',
+};
+const NAMED_IN_LOCAL = { ...DEFAULTS, compression: 'zstd' };
+
+const ALL_FLAGS = [
+  '--encryption-key-file=flag.key --compression=none --keep=1 --keep-days=2',
+  '--skip-verify --cluster-name=of-flag --status-file=flag.json',
+].join(' ');
+const OF_FLAGS = {
+  keyFiles: ['flag.key'],
+  compression: 'none',
+  retention: { count: 1, days: 2 },
+  verifies: false,
+  owner: { name: 'of-flag' },
+  statusFile: 'flag.json',
+};
+
+type Source = keyof typeof SOURCES;
+
+test.each<[Source[], string, object]>([
+  [['nothing'], 'named', DEFAULTS],
+  [['nothing'], `named ${ALL_FLAGS}`, { ...DEFAULTS, ...OF_FLAGS }],
+  [['nothing'], 'named --compression=zstd', { ...DEFAULTS, compression: 'zstd' }],
+
+  [['kit'], '', OF_KIT],
+  [['kit'], '/kit', OF_KIT],
+  [['kit'], 'named', { ...OF_KIT, url: 'named', prunesWhenFull: false }],
+  [['kit'], ALL_FLAGS, { ...OF_KIT, ...OF_FLAGS, owner: { name: 'of-flag', namespace: 'shop' } }],
+  [['kit'], '--keep=1', { ...OF_KIT, retention: { count: 1, days: 12 } }],
+  [['kit'], '--encryption-key-file= --skip-verify=false', OF_KIT],
+
+  [['node'], '', OF_NODE],
+  [['node'], '/node', OF_NODE],
+  [['node'], 'named', { ...OF_NODE, url: 'named', statusFile: DEFAULTS.statusFile }],
+  [['node'], ALL_FLAGS, { ...OF_NODE, ...OF_FLAGS }],
+  [['node'], '--keep-days=2', { ...OF_NODE, retention: { count: 21, days: 2 } }],
+  [['node'], '--encryption-key-file=', OF_NODE],
+
+  [['local'], '', OF_LOCAL],
+  [['local'], '--endpoints=127.0.0.1:2389', OF_LOCAL],
+  [['local'], ALL_FLAGS, { ...OF_LOCAL, ...OF_FLAGS }],
+  [['local'], '--keep=1', { ...OF_LOCAL, retention: { count: 1, days: 32 } }],
+  [['local'], '--encryption-key-file=', { ...OF_LOCAL, keyFiles: [] }],
+  [['local'], '--skip-verify=false', { ...OF_LOCAL, verifies: true }],
+  [['local'], 'named', NAMED_IN_LOCAL],
+  [['local'], 'named --compression=none', DEFAULTS],
+  [['local'], '.binnacle/backups', { ...NAMED_IN_LOCAL, url: '.binnacle/backups' }],
+  [['local'], 'named --endpoints=127.0.0.1:1', DEFAULTS],
+
+  [['kit', 'node'], '', OF_KIT],
+  [['kit', 'local'], '', OF_KIT],
+  [['node', 'local'], '', OF_LOCAL],
+])('saving with %j and the arguments "%s"', async (sources, line, expected) => {
+  for (const source of sources) SOURCES[source]();
+  expect(await resolved(line)).toEqual(expected);
+});
+
+test("a named destination gets the key of cluster.yaml only to read the cluster's own backups", async () => {
+  SOURCES.local();
+  const own = { ...NAMED_IN_LOCAL, url: '.binnacle/backups', keyFiles: ['local.key'] };
+  expect(await resolved('.binnacle/backups', 'read')).toEqual(own);
+  expect(await resolved('named', 'read')).toEqual(NAMED_IN_LOCAL);
+});
+
+test('the archiver takes only the compression from cluster.yaml', async () => {
+  SOURCES.local();
+  expect(await resolved('named', 'named-only')).toEqual(NAMED_IN_LOCAL);
+  await expect(resolved('', 'named-only')).rejects.toThrow('no backup destination specified');
+});
+
+test.each<[Source, string, string]>([
+  ['nothing', '', 'no backup destination specified'],
+  ['local', '--endpoints=127.0.0.1:1', 'no backup destination specified'],
+  ['kit', '--compression=gzip', 'one of none, zstd'],
+  ['kit', '--keep=-1', 'must not be negative'],
+])('with %s, the arguments "%s" are rejected', async (source, line, message) => {
+  SOURCES[source]();
+  await expect(resolved(line)).rejects.toThrow(message);
+});
+
+test('an invalid cluster.yaml fails only the commands that need it', async () => {
+  SOURCES.local();
+  fs.writeFileSync(new Paths(directory).configFile, 'bakup: {}');
+  await expect(resolved('')).rejects.toThrow('bakup');
+  expect(await resolved('named')).toEqual(DEFAULTS);
+});
+
+test('restore PATH suggests --from', async () => {
+  const { flags } = parseLine([], RESTORE_FLAGS);
+  await expect(RESTORE.commands[0]!.run(['./old'], flags)).rejects.toThrow('--from ./old');
 });

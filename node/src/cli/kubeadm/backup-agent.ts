@@ -4,7 +4,8 @@ import { kubeadmMember } from '../../kubeadm/member.ts';
 import { STATUS_FILE } from '../../kubeadm/backup-settings.ts';
 import { parseSchedule } from '../../kubernetes/schedule.ts';
 import { printable } from '../../base/index.ts';
-import { COMPRESSION, RETENTION_FLAGS, compressionOf, destinationOf } from '../backup/settings.ts';
+import { COMPRESSION, RETENTION_FLAGS } from '../backup/flags.ts';
+import { settingsOf } from '../backup/settings.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { boolFlag, durationFlag, textFlag, type Flags } from '../../terminal/flags.ts';
 import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
@@ -43,7 +44,8 @@ export const BACKUP_AGENT = soleCommand({
 async function run(flags: Flags): Promise<void> {
   const schedule = parseSchedule(flags.text('schedule'));
   if (typeof schedule === 'string') throw new UsageError(`--schedule: ${schedule}`);
-  const destination = destinationOf(flags.text('destination'), undefined);
+  const settings = await settingsOf(flags.text('destination'), flags, undefined, 'named-only');
+  const destination = settings.url;
   const cluster = nodeCluster(flags);
   const member = kubeadmMember();
   if (cluster === undefined || member === undefined) {
@@ -55,7 +57,7 @@ async function run(flags: Flags): Promise<void> {
     names.filter((name) => flags.text(name) !== '').map((name) => `--${name}=${flags.text(name)}`);
   const shared = [
     ...passed('cluster-name', 'encryption-key-file', 'skip-verify'),
-    `--compression=${compressionOf(flags, undefined)}`,
+    `--compression=${settings.compression}`,
     destination,
   ];
   const stopping = new AbortController();
@@ -65,7 +67,7 @@ async function run(flags: Flags): Promise<void> {
     member,
     destination,
     schedule,
-    verifies: !flags.bool('skip-verify'),
+    verifies: settings.verifies,
     statusFile: flags.text('status-file'),
     backupCommand: ['backup', 'run', ...passed('keep', 'keep-days', 'status-file'), ...shared],
     archiveCommand: flags.bool('continuous')

@@ -5,7 +5,7 @@ import { CREDENTIALS_FILE_VARIABLES } from '../../backup/destinations/credential
 import { serviceOf } from '../../backup/destinations/urls.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
 import { kubeadmMember, soleMember, type KubeadmMember } from '../../kubeadm/member.ts';
-import { nodeBackup } from '../../kubeadm/backup-settings.ts';
+import { nodeBackup, type NodeBackup } from '../../kubeadm/backup-settings.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
 
@@ -65,14 +65,9 @@ export async function restoreDefaults(flags: Flags): Promise<Defaults> {
   return { 'initial-cluster': sole, 'initial-cluster-token': `restored-${randomUUID()}` };
 }
 
-/**
- * The node's destination. Also points its SDK at the node's credentials, unless the user has set
- * others.
- */
-export function nodeDestination(): string | undefined {
-  const { destination, credentialsFile } = nodeBackup() ?? {};
+/** Points the destination's SDK at the node's credentials, unless the user has set others. */
+export function useNodeCredentials({ destination, credentialsFile }: NodeBackup): void {
   // With a directory as the destination, the file serves commands that are given an S3 URL.
-  const variable = CREDENTIALS_FILE_VARIABLES[serviceOf(destination ?? '') ?? 's3'];
+  const variable = CREDENTIALS_FILE_VARIABLES[serviceOf(destination) ?? 's3'];
   if (credentialsFile !== undefined) process.env[variable] ??= credentialsFile;
-  return destination;
 }

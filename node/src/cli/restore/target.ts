@@ -1,6 +1,7 @@
 // Reads the target of a restore from its flags: the running cluster, new data directories, or
 // selected keys.
 import { join } from 'node:path';
+import type { BackupSettings } from '../../backup/index.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
 import type { KitFile } from '../../kubernetes/index.ts';
 import {
@@ -10,7 +11,7 @@ import {
   type WritePolicy,
 } from '../../recovery/index.ts';
 import { selectionOf } from '../backup/archive-flags.ts';
-import { accessOf, compressionOf, tlsPaths } from '../backup/settings.ts';
+import { accessOf, tlsPaths } from '../backup/cluster.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
@@ -92,6 +93,7 @@ export async function targetOf(
   kind: Target['kind'],
   flags: Flags,
   kit: KitFile | undefined,
+  settings: BackupSettings,
 ): Promise<Target> {
   const revisionBump = flags.number('bump-revision');
   if (kind === 'new-cluster') {
@@ -123,7 +125,7 @@ export async function targetOf(
     isUndo: flags.bool('undo'),
     revisionBump,
     takesSafetyBackup: !flags.bool('no-safety-backup'),
-    compression: compressionOf(flags, kit),
+    settings,
     allowsAbsent: flags.bool('allow-absent'),
     requiresEmpty: flags.bool('if-empty'),
   };

@@ -102,7 +102,7 @@ async function planAndRestore(
       access,
       destination: source.destination,
       key: source.key,
-      compression: cluster.compression,
+      settings: cluster.settings,
       snapshot,
       checkCurrent: () => requireNoRevocation(access, cluster.current),
       space: cluster.space,

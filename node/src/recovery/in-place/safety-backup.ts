@@ -2,7 +2,6 @@
 // or in the cluster that keeps running.
 import { messageOf } from '../../base/index.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
-import type { Compression } from '../../backup/compression.ts';
 import type { Destination } from '../../backup/destinations/destination.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
@@ -10,6 +9,7 @@ import { HeldWrites } from './held-writes.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 import type { RestorePlan } from './plan.ts';
 import { save } from '../../backup/save.ts';
+import type { BackupSettings } from '../../backup/settings.ts';
 
 export const SAFETY_REASON = 'before-restore';
 /** Limits how long client writes are held. */
@@ -28,7 +28,7 @@ export interface SafetyOptions {
   readonly access: ClusterAccess;
   readonly destination: Destination;
   readonly key: SealingKey | undefined;
-  readonly compression?: Compression | undefined;
+  readonly settings?: BackupSettings;
   readonly space?: SafetySpace;
   /** Cancels the restore, unless the commit has begun. */
   readonly signal?: AbortSignal;
@@ -62,7 +62,7 @@ export async function saveForSafety(
           restore: { clusterId: restoredClusterId, isUndo: plan.backup.reason === SAFETY_REASON },
           marks: options.space?.marks ?? {},
           key,
-          compression: options.compression,
+          settings: options.settings,
           note,
           minAppliedIndex: held.appliedIndex,
         }),

@@ -1,5 +1,5 @@
 // Space for the safety backup, on a volume that the scheduled backups keep full.
-import { isOwnedBy, kitDestination } from '../../backup/index.ts';
+import { isOwnedBy } from '../../backup/index.ts';
 import { previewSpace, reserveSpace, type SpaceRequest } from '../../backup/volume.ts';
 import type { InPlaceTarget, Restore } from '../request.ts';
 import type { SafetySpace } from './safety-backup.ts';
@@ -10,7 +10,7 @@ import type { SafetySpace } from './safety-backup.ts';
  */
 export async function planSafetySpace(
   { source, catalog, point, operator, isPlanOnly }: Restore,
-  { access, kit }: InPlaceTarget,
+  { access, kit, settings }: InPlaceTarget,
   databaseBytes: number,
 ): Promise<SafetySpace> {
   const { destination, key } = source;
@@ -18,14 +18,12 @@ export async function planSafetySpace(
   const last = catalog.backups.find(
     (one) => isOwnedBy(one, access) && ['scheduled', 'before-restore'].includes(one.reason),
   );
-  const prunesWhenFull = kit?.backup
-    ? kit.backup.pruneWhenFull === true && destination.label === kitDestination(kit.backup)
-    : last?.prunesWhenFull === true;
+  const prunesWhenFull = kit?.backup ? settings.prunesWhenFull : last?.prunesWhenFull === true;
   const request: SpaceRequest = {
     owner: access,
     databaseBytes,
     prunesWhenFull,
-    verifies: kit?.backup?.verify !== false,
+    verifies: settings.verifies,
     restoring: point.backup.name,
     key,
     note: (line) => operator.note(line),

@@ -1,0 +1,43 @@
+// The settings for one destination. A command resolves them once, in cli/backup/settings.ts, and
+// passes them whole to backups, the archive and restores.
+import type { Compression } from './compression.ts';
+import { readKeyFile, type SealingKey } from './encryption.ts';
+import type { Owner } from './owner.ts';
+import type { Retention } from './retention.ts';
+
+export interface BackupSettings {
+  /** A directory, or the URL of a bucket. */
+  readonly url: string;
+  /** Whose backups a command uses if it contacts no cluster. Undefined if that is unknown. */
+  readonly owner: Owner | undefined;
+  /** The last key of the last file encrypts, and all keys decrypt. Empty without encryption. */
+  readonly keyFiles: readonly string[];
+  /** Applies to new backups. Reading a backup detects its compression. */
+  readonly compression: Compression;
+  readonly retention: Retention;
+  /** Whether new backups are restored into a temporary member. */
+  readonly verifies: boolean;
+  /** Backups are deleted before their retention ends if the next one would not fit. */
+  readonly prunesWhenFull: boolean;
+  /** Where a scheduled run records its result, outside Kubernetes. */
+  readonly statusFile: string;
+}
+
+export const DEFAULT_SETTINGS: Omit<BackupSettings, 'url'> = {
+  owner: undefined,
+  keyFiles: [],
+  compression: 'none',
+  retention: { count: 28, days: 7 },
+  verifies: true,
+  prunesWhenFull: false,
+  statusFile: 'backup-status.json',
+};
+
+/**
+ * Reads the files on every call, because keys are rotated while the archiver runs.
+ * @throws BackupError Key
+ */
+export async function readKey({ keyFiles }: BackupSettings): Promise<SealingKey | undefined> {
+  const [first, ...others] = keyFiles;
+  return first === undefined ? undefined : readKeyFile(first, ...others);
+}

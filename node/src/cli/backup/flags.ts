@@ -1,0 +1,103 @@
+// The flags that the backup, archive and restore commands share.
+import { COMPRESSIONS, DEFAULT_SETTINGS, type Choice } from '../../backup/index.ts';
+import { backupSelector } from '../../terminal/arguments.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import {
+  boolFlag,
+  intFlag,
+  listFlag,
+  repeatableFlag,
+  textFlag,
+  type FlagSpec,
+  type Flags,
+} from '../../terminal/flags.ts';
+import { LOGIN_FLAGS } from '../../terminal/login.ts';
+import { timeOf } from './time.ts';
+
+export const CLUSTER_FLAGS: readonly FlagSpec[] = [
+  listFlag(
+    'endpoints',
+    '',
+    'Comma-separated client URLs. Defaults to the local cluster in the current directory, or to the member of this control plane node.',
+  ),
+  textFlag('cacert', '', 'Path to the CA bundle used to verify server certificates.'),
+  textFlag('cert', '', 'Path to the client TLS certificate file.'),
+  textFlag('key', '', 'Path to the private key for --cert.'),
+  ...LOGIN_FLAGS,
+  textFlag(
+    'cluster-name',
+    '',
+    'Cluster name that identifies its backups. Defaults to the name of the local or Kubernetes cluster.',
+  ),
+];
+
+export const KEY_FILE = repeatableFlag(
+  'encryption-key-file',
+  'File with 32-byte AES-256-GCM keys: raw, or one per line in hex or base64. May be repeated. The last key encrypts; all decrypt.',
+);
+
+export const COMPRESSION: FlagSpec = {
+  ...textFlag(
+    'compression',
+    DEFAULT_SETTINGS.compression,
+    'Compression of new backups: none or zstd. Defaults to backup.compression where that is configured.',
+  ),
+  choices: COMPRESSIONS,
+};
+
+export const SECONDARY = boolFlag(
+  'secondary',
+  'Use backup.secondary instead of backup.destination. Only in a Job from CronJob NAME-secondary.',
+);
+
+export const RETENTION_FLAGS: readonly FlagSpec[] = [
+  intFlag(
+    'keep',
+    `${DEFAULT_SETTINGS.retention.count}`,
+    'Number of most recent backups to keep regardless of age.',
+  ),
+  intFlag(
+    'keep-days',
+    `${DEFAULT_SETTINGS.retention.days}`,
+    'Number of days to keep every backup. If this and --keep are both 0, backups are never deleted.',
+  ),
+];
+
+/** @param revision the name of the flag that selects by revision */
+export const choiceFlags = (revision: string): readonly FlagSpec[] => [
+  boolFlag('latest', 'Use the newest verified backup. This is the default.'),
+  textFlag('name', '', 'Use the backup with this name.'),
+  textFlag(
+    'time',
+    '',
+    'Use the newest verified backup taken at or before this time, for example 2026-11-21T07:00:00Z.',
+  ),
+  intFlag(revision, '', 'Use the newest verified backup at or below this revision.'),
+  boolFlag('allow-unverified', 'Also consider backups that have not been verified.'),
+];
+
+/**
+ * @param args the backup name, if the command takes it as an argument
+ * @throws UsageError if the command line selects a backup in more than one way
+ */
+export function choiceOf(flags: Flags, revisionFlag: string, args: readonly string[] = []): Choice {
+  const allowUnverified = flags.bool('allow-unverified');
+  const selector = backupSelector(args, flags, ['name', 'time', revisionFlag]);
+  if (selector === undefined) return { allowUnverified };
+  if (flags.bool('latest'))
+    throw new UsageError(`use only one of --latest, --name, --time and --${revisionFlag}`);
+  const { flag, value } = selector;
+  if (flag === 'name') return { name: value, allowUnverified };
+  if (flag === revisionFlag) return { revision: flags.number(flag), allowUnverified };
+  return { time: timeOf(flags, 'time'), allowUnverified };
+}
+
+/**
+ * Returns '' if the argument is omitted.
+ * @throws UsageError if it is an empty string
+ */
+export function destinationArgument([given]: readonly string[]): string {
+  if (given === '')
+    throw new UsageError('the destination is empty: specify a directory or the URL of a bucket');
+  return given ?? '';
+}
