@@ -175,10 +175,11 @@ export class Installation {
 
   /** @param beforeConfirming runs after the plan has been shown */
   async restore(name: string, beforeConfirming?: () => Promise<unknown>): Promise<void> {
+    const destination = await this.destination();
     const { access } = this;
     await restore(
       {
-        source: { destination: await this.destination(), key: undefined },
+        source: { destination, key: undefined },
         choice: { name },
         owner: access,
         isPlanOnly: false,
@@ -189,7 +190,7 @@ export class Installation {
           isUndo: false,
           revisionBump: 1000,
           takesSafetyBackup: false,
-          settings: { ...DEFAULT_SETTINGS, url: this.destination },
+          settings: { ...DEFAULT_SETTINGS, url: destination.label },
           allowsAbsent: false,
           requiresEmpty: false,
         },
