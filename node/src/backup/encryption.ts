@@ -22,6 +22,10 @@ import { readBinaryFile } from '../platform/index.ts';
 import { BackupError } from './errors.ts';
 import { inPieces, streamOf, type Pieces } from './pieces.ts';
 
+/** A Job or a recovery takes no flags, so its errors must name the setting. */
+const KEY_SETTING =
+  'On Kubernetes, set backup.encryption.secret to the Secret with that key, and deploy again; backup.secondary and bootstrap.from can each have their own encryption.secret';
+
 const MAGIC = Buffer.from('BNSEAL01');
 const SALT_BYTES = 32;
 const HEADER_BYTES = MAGIC.length + 4 + SALT_BYTES;
@@ -68,13 +72,13 @@ export function decryptionKey(
   if (key === undefined)
     throw new BackupError(
       'Key',
-      `${object} is encrypted (key ${keyId}): give --encryption-key-file`,
+      `${object} is encrypted (key ${keyId}): give --encryption-key-file. ${KEY_SETTING}`,
     );
   const found = [key, ...(key.previous ?? [])].find(({ id }) => id === keyId);
   if (found !== undefined) return found;
   throw new BackupError(
     'Key',
-    `${object} is encrypted with key ${keyId}; the file has ${keyIdsOf(key).join(', ')}. Add the missing key as the first line of the key file`,
+    `${object} is encrypted with key ${keyId}; the file has ${keyIdsOf(key).join(', ')}. Add the missing key as the first line of the key file. ${KEY_SETTING}`,
   );
 }
 

@@ -47,6 +47,8 @@ it('encrypts with the last of several keys, and finds each one for decryption', 
   expect(keyIdsOf(key)).toEqual(keys.map(({ id }) => id));
   for (const { id, bytes } of keys) expect(decryptionKey(key, id, 'x').bytes).toEqual(bytes);
   expect(() => decryptionKey(key, '0123', 'x')).toThrow('x is encrypted with key 0123');
+  for (const given of [key, undefined])
+    expect(() => decryptionKey(given, '0123', 'x')).toThrow('set backup.encryption.secret');
 });
 
 it('rejects a file whose newest key is incomplete, instead of encrypting with an old one', async () => {

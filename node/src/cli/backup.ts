@@ -67,7 +67,7 @@ const COMMANDS: readonly Command[] = [
       textFlag(
         'snapshot-file',
         '',
-        'Import this snapshot file instead, to restore it by name. Use - for standard input.',
+        'Import this snapshot file instead, to restore it by name. It can be compressed with zstd, gzip or zip. Use - for standard input.',
       ),
       intFlag(
         'snapshot-bytes',

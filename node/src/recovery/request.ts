@@ -1,7 +1,7 @@
 // What a restore is given, and how it reaches the person who runs it.
 import type { ArchiveCatalog, ArchiveSource, BackupSettings, Owner } from '../backup/index.ts';
 import type { ClusterAccess } from '../cluster-access/access.ts';
-import type { KitFile } from '../kubernetes/index.ts';
+import type { SelectedKit } from '../kubernetes/index.ts';
 import type { LostCluster } from './in-place/lost-cluster.ts';
 import type { RestorePlan } from './in-place/plan.ts';
 import type { InPlaceReport } from './in-place/stage-and-commit.ts';
@@ -27,7 +27,7 @@ export interface InPlaceTarget {
   readonly kind: 'in-place';
   readonly access: ClusterAccess;
   /** Set in the kit's jobs. */
-  readonly kit: KitFile | undefined;
+  readonly kit: SelectedKit | undefined;
   /** Restores the safety backup of the last restore instead of `choice`. */
   readonly isUndo: boolean;
   readonly revisionBump: number;

@@ -34,8 +34,7 @@ async function selectPoint(
   catalog: ArchiveCatalog,
 ): Promise<RestorePoint> {
   const { source, choice, target } = request;
-  if (target.kind === 'in-place' && target.isUndo)
-    return findUndoPoint(source, catalog, target.access);
+  if (target.kind === 'in-place' && target.isUndo) return findUndoPoint(source, catalog, target);
   const point = await findRestorePoint(source, catalog, choice);
   const other = newerUnderOtherName(catalog, choice, point.backup);
   if (other === undefined || other.content.revision <= point.revision) return point;

@@ -1,7 +1,8 @@
 // Compressed and plain backups in one destination, through the command line.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { createReadStream, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { requirePlain } from '../../../node/src/recovery/offline/compressed-snapshot.ts';
 import { oracle } from '../../support/oracle.ts';
 import { run } from '../../support/process.ts';
 import { ZSTD, backupSite } from './backup-site.ts';
@@ -53,6 +54,31 @@ test('an import is compressed, and damage fails its verification', TIMEOUT, asyn
   expect(code).toBe(1);
   expect(stderr).toContain(`the compressed data of ${object} is damaged`);
   expect(await succeeds('backup', 'list', directory)).toContain('FAILED');
+});
+
+test('an import reads a compressed backup, and explains what it cannot read', TIMEOUT, async () => {
+  const { directory, cluster, binnacle, succeeds, backUp, files } = await backupSite();
+  const keyFile = join(cluster.directory, 'key');
+  writeFileSync(keyFile, 'ab'.repeat(32));
+  const compressed = await backUp('compressed', ZSTD, '--skip-verify');
+  const sealed = await backUp('sealed', `--encryption-key-file=${keyFile}`, '--skip-verify');
+  const importOf = (object: string) => [
+    'backup',
+    'save',
+    directory,
+    '--snapshot-file',
+    join(directory, object),
+  ];
+
+  await succeeds(...importOf(compressed.data.object));
+  const [imported = ''] = files('.snapshot');
+  const name = imported.replace('.snapshot', '');
+  expect(await succeeds('backup', 'export', directory, '--name', name)).toContain('compressed');
+
+  const { stderr } = await binnacle(...importOf(sealed.data.object));
+  expect(stderr).toContain('it is an encrypted backup');
+  const piped = requirePlain(createReadStream(join(directory, compressed.data.object)));
+  await expect(piped.next()).rejects.toThrow('cannot read a zstd file from a pipe');
 });
 
 test('`zstd -d` yields a file that etcdutl restores', TIMEOUT, async ({ skip }) => {

@@ -9,9 +9,9 @@ const verified = manifestAt('2026-01-02T00:00:00Z', {
 });
 const unverified = manifestAt('2026-01-01T00:00:00Z');
 
-function printed(format: string): string {
+function printed(format: string, backups = [verified, unverified]): string {
   using write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  printBackups({ choice: () => format } as never, [verified, unverified]);
+  printBackups({ choice: () => format } as never, backups);
   return write.mock.calls.map(([text]) => text).join('');
 }
 
@@ -19,6 +19,14 @@ test('the list shows what verification found, and otherwise the state before the
   const [, first, second] = printed('simple').split('\n');
   expect(first).toMatch(/-000000 +14 +5 /);
   expect(second).toMatch(/-000000 +10 +2 /);
+});
+
+test('the list shows which backups are compressed, if any is', () => {
+  const compressed = manifestAt('2026-01-03T00:00:00Z', { compression: 'zstd' });
+  const [header = '', ...rows] = printed('simple', [compressed, verified]).trim().split('\n');
+  const column = rows.map((row) => row.slice(header.indexOf('compressed')).split(' ')[0]);
+  expect(column).toEqual(['zstd', 'no']);
+  expect(printed('simple')).not.toContain('compressed');
 });
 
 test('the JSON output has the manifests unchanged', () => {

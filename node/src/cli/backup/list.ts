@@ -117,11 +117,14 @@ export function printBackups(
   backups: readonly Manifest[],
   incomplete: Catalog['incomplete'] = new Map(),
 ): void {
+  // Without compressed backups, scripts find the other columns where they always were.
+  const showsCompression = backups.some(({ compression }) => compression !== undefined);
   const headers = [
     'name',
     'revision',
     'keys',
     'size',
+    ...(showsCompression ? ['compressed'] : []),
     'saved from',
     'encrypted',
     'verified',
@@ -132,6 +135,7 @@ export function printBackups(
     String(heldBy(backup).revision),
     String(heldBy(backup).keys),
     sizeText(backup.data.bytes),
+    ...(showsCompression ? [backup.compression ?? 'no'] : []),
     `${ownerText(backup.cluster)}/${backup.member.name} (${backup.member.role})`,
     backup.encryption === null ? 'no' : backup.encryption.keyId,
     stateOf(backup, incomplete.get(backup.name)),

@@ -8,9 +8,11 @@ import {
   save,
   statusFile,
   type BackupSettings,
+  type Manifest,
 } from '../../backup/index.ts';
 import { NO_STATUS, type StatusSink } from '../../backup/status.ts';
 import type { SelectedKit } from '../../kubernetes/index.ts';
+import { requirePlain, withDecompressed } from '../../recovery/offline/compressed-snapshot.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
 import { accessOf, isStartedByHand, selectedKit } from './cluster.ts';
@@ -36,16 +38,23 @@ export async function runSave(given: string, flags: Flags): Promise<void> {
       note,
     });
   };
-  if (file !== '')
-    await reserve(file === '-' ? flags.number('snapshot-bytes') : statSync(file).size);
-  const saved =
-    file === ''
-      ? await save(access, destination, { reason: 'manual', key, settings, note, reserve })
-      : await importSnapshot(contentOf(file), access, destination, { key, settings, note });
+  const importFrom = async (path: string): Promise<Manifest> => {
+    await reserve(path === '-' ? flags.number('snapshot-bytes') : statSync(path).size);
+    return importSnapshot(requirePlain(contentOf(path)), access, destination, {
+      key,
+      settings,
+      note,
+    });
+  };
+  let saved: Manifest;
+  if (file === '')
+    saved = await save(access, destination, { reason: 'manual', key, settings, note, reserve });
+  else if (file === '-') saved = await importFrom(file);
+  else saved = await withDecompressed(file, importFrom);
   printBackups(flags, [saved]);
 }
 
-async function* contentOf(file: string): AsyncGenerator<Uint8Array> {
+async function* contentOf(file: string): AsyncGenerator<Buffer> {
   yield* file === '-' ? process.stdin : createReadStream(file);
 }
 

@@ -18,10 +18,14 @@ const SIGNATURES = {
   xz: [0, 'fd377a585a00'],
   bzip2: [0, '425a68'],
   tar: [257, '7573746172'],
+  encrypted: [0, '424e5345414c3031'],
 } as const;
 const BBOLT_SIGNATURE = [16, 'edda0ced'] as const;
 const HEAD_BYTES = 512;
 const MAX_LISTED_NAMES = 10;
+
+const ENCRYPTED =
+  'it is an encrypted backup. Put it in a directory with its manifest, and pass that directory and --encryption-key-file to `binnacle restore --from`';
 
 type Format = keyof typeof SIGNATURES;
 
@@ -35,6 +39,7 @@ export async function withDecompressed<T>(
 ): Promise<T> {
   const format = await formatOf(path);
   if (format === undefined) return work(path);
+  if (format === 'encrypted') throw new Error(`cannot read ${path}: ${ENCRYPTED}`);
   return withTemporaryDirectory('binnacle-snapshot-', async (directory) => {
     const copy = join(directory, 'snapshot');
     try {
@@ -53,6 +58,26 @@ export async function withDecompressed<T>(
       throw error;
     }
   });
+}
+
+/**
+ * For a pipe, whose content `withDecompressed` cannot look at first.
+ * @throws Error if the content is compressed or encrypted
+ */
+export async function* requirePlain(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let head = Buffer.alloc(0);
+  for await (const chunk of content) {
+    if (head.length < HEAD_BYTES) {
+      head = Buffer.concat([head, chunk]);
+      const format = formatOfHead(head);
+      if (format === 'encrypted') throw new Error(`cannot read the snapshot: ${ENCRYPTED}`);
+      if (format !== undefined)
+        throw new Error(
+          `cannot read a ${format} file from a pipe: extract the snapshot first, or name the file`,
+        );
+    }
+    yield chunk;
+  }
 }
 
 async function decompress(path: string, format: Format, copy: string): Promise<void> {
@@ -103,8 +128,12 @@ async function formatOf(path: string): Promise<Format | undefined> {
   if (!(await stat(path)).isFile()) return undefined;
   await using file = await open(path, 'r');
   const { buffer } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
+  return formatOfHead(buffer);
+}
+
+function formatOfHead(head: Buffer): Format | undefined {
   const formats = Object.keys(SIGNATURES) as Format[]; // Object.keys loses the key type
-  return formats.find((format) => matches(buffer, SIGNATURES[format]));
+  return formats.find((format) => matches(head, SIGNATURES[format]));
 }
 
 function matches(head: Buffer, [offset, hex]: readonly [number, string]): boolean {

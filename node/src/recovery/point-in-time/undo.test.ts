@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Manifest } from '../../backup/manifest.ts';
 import { manifestAt } from '../../backup/testing/manifests.ts';
+import type { SelectedKit } from '../../kubernetes/index.ts';
 import { chooseSafetyBackup } from './undo.ts';
 
 /**
@@ -48,4 +49,15 @@ test('undoing an undo is pointed out', () => {
 test('a safety backup that failed verification is rejected', () => {
   const backup = safety(1, 'a', 'b', { failed: { at: '', reason: 'another hash' } });
   expect(() => undo('b', backup)).toThrow('failed verification (another hash)');
+});
+
+test.each([
+  [{}, /of shop\. A restore takes none/],
+  [{ secondaryBackup: {} }, /run --undo --secondary/],
+  [{ secondaryBackup: {}, isSecondary: true }, /run --undo without --secondary/],
+])('without a safety backup and with %j, the error is %s', (kit, message) => {
+  const catalog = { backups: [], unreadable: [] };
+  const choose = () =>
+    chooseSafetyBackup(catalog, { name: 'shop' }, ['c'], '/', kit as SelectedKit);
+  expect(choose).toThrow(message);
 });

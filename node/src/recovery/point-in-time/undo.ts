@@ -2,7 +2,7 @@
 // ID, which its safety backup records, so neither newer backups, nor restores that failed, nor
 // other clusters of the same name can be mistaken for it.
 import { formatId } from '../../base/index.ts';
-import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
+import { openClient } from '../../cluster-access/access.ts';
 import type { ArchiveCatalog } from '../../backup/archive/catalog.ts';
 import type { Catalog } from '../../backup/catalog.ts';
 import { BackupError } from '../../backup/errors.ts';
@@ -12,6 +12,8 @@ import type { ArchiveSource } from '../../backup/archive/ranges.ts';
 import { findRestorePoint, type RestorePoint } from './restore-point.ts';
 import { SAFETY_REASON } from '../in-place/safety-backup.ts';
 import { surveyMembers } from '../../backup/source.ts';
+import type { SelectedKit } from '../../kubernetes/index.ts';
+import type { InPlaceTarget } from '../request.ts';
 
 /**
  * Changes nothing.
@@ -20,12 +22,18 @@ import { surveyMembers } from '../../backup/source.ts';
 export async function findUndoPoint(
   source: ArchiveSource,
   catalog: ArchiveCatalog,
-  access: ClusterAccess,
+  { access, kit }: InPlaceTarget,
 ): Promise<RestorePoint> {
   const client = openClient(access);
   const members = await surveyMembers(client).finally(() => client.close());
   const ids = members.map(({ status }) => formatId(status.header.clusterId));
-  const { backup, warnings } = chooseSafetyBackup(catalog, access, ids, source.destination.label);
+  const { backup, warnings } = chooseSafetyBackup(
+    catalog,
+    access,
+    ids,
+    source.destination.label,
+    kit,
+  );
   const point = await findRestorePoint(source, catalog, { name: backup.name });
   return { ...point, warnings: [...point.warnings, ...warnings] };
 }
@@ -39,6 +47,7 @@ export function chooseSafetyBackup(
   owner: Owner,
   clusterIds: readonly string[],
   destination: string,
+  kit?: SelectedKit,
 ): { backup: Manifest; warnings: string[] } {
   const safety = backups.filter(({ reason }) => reason === SAFETY_REASON);
   // A safety backup with the current ID precedes a restore that was never committed.
@@ -60,7 +69,7 @@ export function chooseSafetyBackup(
     const other = newest ? ` The safety backup ${newest.name} belongs to another restore.` : '';
     throw new BackupError(
       'NotFound',
-      `cannot undo: ${destination} has no safety backup of the last restore of ${ownerText(owner)}. A restore takes none with --no-safety-backup, --prefix or --data-dir.${other} Select the state with --time, or by a name from 'binnacle backup list'`,
+      `cannot undo: ${destination} has no safety backup of the last restore of ${ownerText(owner)}.${otherDestinationAdvice(kit)} A restore takes none with --no-safety-backup, --prefix or --data-dir.${other} Select the state with --time, or by a name from 'binnacle backup list'`,
     );
   }
   if (backup.failed !== null) {
@@ -70,6 +79,14 @@ export function chooseSafetyBackup(
     );
   }
   return { backup, warnings: warningsOf(backup) };
+}
+
+/** A restore stores its safety backup at the destination that it reads. */
+function otherDestinationAdvice(kit: SelectedKit | undefined): string {
+  if (kit?.secondaryBackup === undefined) return '';
+  return kit.isSecondary
+    ? ' If that restore used the first destination, run --undo without --secondary.'
+    : ' If that restore used --secondary, run --undo --secondary.';
 }
 
 function warningsOf({ savedAt, restore }: Manifest): string[] {
