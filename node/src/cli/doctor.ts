@@ -6,16 +6,17 @@ import { ownMember } from './kubeadm/defaults.ts';
 import { CLIENT_GLOBALS, endpointsOf, tlsOf, withClient } from './ctl/session.ts';
 import { localCluster } from '../cluster-access/local-cluster.ts';
 import { readClientState } from '../kubernetes/client-state.ts';
+import type { StatusCondition } from '../kubernetes/reconciler-status.ts';
 import { workingDirectory } from '../platform/process/invocation.ts';
 import { TLS_DIR_VARIABLE } from './ctl/pod-access.ts';
-import { clientFinding, clientStatuses } from '../status/clients.ts';
+import { clientFindings, clientStatuses } from '../status/clients.ts';
 import type { Observation } from '../status/observation.ts';
 import { diagnose } from '../status/diagnose.ts';
 import { memberNotes } from '../status/member-notes.ts';
 import { migrationLine, migrationNotes, observeMigration } from './doctor/migration.ts';
 import { observe, type Connection } from '../status/observe.ts';
 import { podStartFinding } from './doctor/pod-start.ts';
-import { ownReconcilerFindings } from '../status/reconciler.ts';
+import { observeOwnReconciler } from '../status/reconciler.ts';
 import { report } from '../status/report.ts';
 import { soleCommand } from '../terminal/program.ts';
 import type { Finding } from '../status/finding.ts';
@@ -65,9 +66,9 @@ async function examine(flags: Flags): Promise<void> {
   const seen = await observeCluster(flags, !flags.bool('skip-hash'));
   const migration = await observeMigration(flags, seen);
   const waiting = await podStartFinding(process.env);
-  const declared = await declaredFindings(flags, seen);
-  const reconciler = flags.isGiven('endpoints') ? [] : await ownReconcilerFindings();
-  const reported = [...declared, ...reconciler];
+  const reconciler = flags.isGiven('endpoints') ? undefined : await observeOwnReconciler();
+  const declared = await declaredFindings(flags, seen, reconciler?.conditions ?? []);
+  const reported = [...declared, ...(reconciler?.findings ?? [])];
   const ready = reported.filter(({ severity }) => severity === 'note');
   const findings = [
     ...(waiting === undefined ? [] : [waiting]),
@@ -87,6 +88,7 @@ async function examine(flags: Flags): Promise<void> {
 async function declaredFindings(
   flags: Flags,
   { endpoints, nowMs }: Observation,
+  conditions: readonly StatusCondition[],
 ): Promise<Finding[]> {
   const local = await localCluster(workingDirectory());
   const isLocal = endpoints.some(({ endpoint }) => local?.endpoints.includes(endpoint));
@@ -97,5 +99,5 @@ async function declaredFindings(
   const edits = isLocal
     ? await (await import('./local-commands.ts')).localFindings(workingDirectory())
     : [];
-  return [...edits, ...clients.map(clientFinding)];
+  return [...edits, ...clientFindings(clients, conditions)];
 }

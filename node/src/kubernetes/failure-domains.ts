@@ -6,6 +6,8 @@ export interface PlacedMember {
   readonly name: string;
   readonly node: string;
   readonly zone: string;
+  /** The pod has no address yet, so no EndpointSlice shows its zone. */
+  readonly isStarting?: boolean;
 }
 
 export interface PlacementRisk {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { NO_CLIENT_STATE } from '../kubernetes/index.ts';
-import { clientStatuses } from './clients.ts';
+import { testStatus } from '../kubernetes/testing/status.ts';
+import { clientFindings, clientStatuses } from './clients.ts';
 
 test('a client is ready only as long as it is being checked', () => {
   const report = { checkedAtMs: 0, clients: [{ name: 'shop', problem: '' }] };
@@ -10,4 +11,16 @@ test('a client is ready only as long as it is being checked', () => {
   expect(after(16)).toMatchObject([
     { state: 'unknown', summary: 'shop: not checked for 16 minutes' },
   ]);
+});
+
+test.for([
+  ['UpToDate', 'note client shop: ready'],
+  ['Progressing', 'note client shop: being set up'],
+  ['Degraded', 'warning client shop: connection refused'],
+  [undefined, 'warning client shop: connection refused'],
+] as const)("a problem in the pod's copy, while the reconciler reports %s", ([reason, line]) => {
+  const report = { checkedAtMs: 0, clients: [{ name: 'shop', problem: 'connection refused' }] };
+  const conditions = reason ? testStatus({ Clients: [reason, ''] }).conditions : [];
+  const findings = clientFindings(clientStatuses({ ...NO_CLIENT_STATE, report }, 0), conditions);
+  expect(findings.map(({ severity, what }) => `${severity} ${what}`)).toEqual([line]);
 });

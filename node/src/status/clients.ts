@@ -1,5 +1,6 @@
 // The state of each declared client, as its last check recorded it.
 import { REPORT_INTERVAL_MS, type ClientState } from '../kubernetes/client-state.ts';
+import { needsAttention, type StatusCondition } from '../kubernetes/reconciler-status.ts';
 import type { Finding } from './finding.ts';
 import { ageText } from '../base/humanize.ts';
 
@@ -30,8 +31,28 @@ const ADVICE = {
     'read `kubectl logs -l app.kubernetes.io/component=reconciler` and apply the configuration again, or restart a local cluster',
 };
 
-export const clientFinding = ({ state, summary }: ClientStatus): Finding => ({
+const clientFinding = ({ state, summary }: ClientStatus): Finding => ({
   severity: state === 'ready' ? 'note' : 'warning',
   what: `client ${summary}`,
   advice: ADVICE[state],
 });
+
+/**
+ * A pod's copy of the state lags by up to 90 seconds, so just after an installation it still has
+ * the problems of the start. The reconciler's condition is current, and takes precedence.
+ * @param conditions empty if they are unknown
+ */
+export function clientFindings(
+  clients: readonly ClientStatus[],
+  conditions: readonly StatusCondition[],
+): Finding[] {
+  const current = conditions.find(({ type }) => type === 'Clients');
+  return clients.map((client) => {
+    if (client.state !== 'failed' || current === undefined || needsAttention(current))
+      return clientFinding(client);
+    if (current.reason === 'UpToDate')
+      return clientFinding({ ...client, state: 'ready', summary: `${client.name}: ready` });
+    const what = `client ${client.name}: being set up`;
+    return { severity: 'note', what, advice: 'wait for the reconciler' };
+  });
+}

@@ -49,7 +49,7 @@ export function diagnose(seen: Observation): Finding[] {
     ...backupFindings(seen),
     ...archiveFindings(seen),
     ...placementRisks(seen.nodes ?? []),
-    ...leaderZoneRisks(seen.leaderZones ?? [], seen.nodes ?? []),
+    ...leaderZoneRisks(seen.leaderZones ?? [], seen.nodes ?? [], seen.namespace ?? ''),
   ];
   if (findings.every(({ severity }) => severity === 'note')) findings.push(...unchecked(seen));
   return findings.sort((a, b) => ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity));

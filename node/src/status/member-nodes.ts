@@ -13,7 +13,7 @@ import type { Observation } from './observation.ts';
 
 const API_TIMEOUT_MS = 3_000;
 
-type Placement = Pick<Observation, 'nodes' | 'leaderZones'>;
+type Placement = Pick<Observation, 'nodes' | 'leaderZones' | 'namespace'>;
 
 /**
  * Empty outside a pod, for a cluster other than the pod's, or if the API server does not respond.
@@ -43,13 +43,15 @@ async function readPlacement(
     .list(ENDPOINT_SLICES, { namespace, labelSelector: memberSlices(cluster) })
     .catch(() => undefined);
   const zones = zonesOf(slices ?? []);
+  const listed = slices?.flatMap(({ endpoints }) => endpoints ?? []);
   const nodes = await Promise.all(
     voters.map(async ({ name }) => {
       const pod = await api.find(PODS, { namespace, name });
-      return { name, node: pod?.spec?.nodeName ?? '', zone: zones.get(name) ?? '' };
+      const isStarting = listed?.every(({ targetRef }) => targetRef?.name !== name) ?? false;
+      return { name, node: pod?.spec?.nodeName ?? '', zone: zones.get(name) ?? '', isStarting };
     }),
   );
   if (slices === undefined) return { nodes };
   const set = await api.find(STATEFUL_SETS, { namespace, name: cluster }).catch(() => undefined);
-  return { nodes, leaderZones: set === undefined ? [] : leaderZonesOf(set) };
+  return { nodes, namespace, leaderZones: set === undefined ? [] : leaderZonesOf(set) };
 }

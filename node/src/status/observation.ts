@@ -98,6 +98,8 @@ export interface Observation {
   readonly nodes?: readonly PlacedMember[];
   /** The configured `placement.leaderZones`. */
   readonly leaderZones?: readonly string[];
+  /** Known whenever `leaderZones` is. */
+  readonly namespace?: string;
   readonly node?: NodeObservation | undefined;
   readonly nowMs: number;
   readonly endpoints: readonly EndpointObservation[];

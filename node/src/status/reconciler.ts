@@ -14,6 +14,7 @@ import {
   statusAgeMs,
   statusConfigMap,
   type ReconcilerStatus,
+  type StatusCondition,
 } from '../kubernetes/index.ts';
 import type { Finding } from './finding.ts';
 
@@ -71,25 +72,31 @@ export function reconcilerFindings(
   return [...open, ...notices];
 }
 
+export interface OwnReconciler {
+  readonly findings: readonly Finding[];
+  /** Empty if they cannot be relied on. */
+  readonly conditions: readonly StatusCondition[];
+}
+
 /**
- * Empty outside a member's pod, and if the status cannot be read, as under the Role of an older
+ * Undefined outside a member's pod, and if the status cannot be read, as under the Role of an older
  * release.
  */
-export async function ownReconcilerFindings(): Promise<Finding[]> {
+export async function observeOwnReconciler(): Promise<OwnReconciler | undefined> {
   const { POD_NAMESPACE: namespace, POD_NAME: pod = '' } = process.env;
   const cluster = /^(.+)-\d$/.exec(pod)?.[1];
-  if (namespace === undefined || cluster === undefined) return [];
+  if (namespace === undefined || cluster === undefined) return undefined;
   try {
     const api = KubernetesApi.fromPod(undefined, API_TIMEOUT_MS);
     const place = { namespace, name: statusConfigMap(cluster) };
     const found = await api.find(CONFIG_MAPS, place).finally(() => api.close());
-    const about = {
-      cluster,
-      kubectl: `kubectl -n ${namespace}`,
-      nowMs: api.serverMs ?? Date.now(),
+    const status = parseReconcilerStatus(found?.data?.[STATUS_KEY]);
+    const nowMs = api.serverMs ?? Date.now();
+    return {
+      findings: reconcilerFindings(status, { cluster, kubectl: `kubectl -n ${namespace}`, nowMs }),
+      conditions: status && staleness(status, nowMs) === undefined ? status.conditions : [],
     };
-    return reconcilerFindings(parseReconcilerStatus(found?.data?.[STATUS_KEY]), about);
   } catch {
-    return [];
+    return undefined;
   }
 }
