@@ -59,7 +59,7 @@ function memberRules(setup: ClusterSetup): PolicyRule[] {
 function reconcileRules(setup: ClusterSetup): PolicyRule[] {
   const { statefulSet, headless, config, record, policy, status, backupStatus, reconciler } =
     namesOf(setup);
-  const { ca, serverTls, peerTls, clientTls } = namesOf(setup);
+  const { ca, serverTls, peerTls, clientTls, backup, secondary } = namesOf(setup);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
   const builtInCa = setup.config.tls.issuer === 'self' ? [ca] : [];
   return [
@@ -71,6 +71,9 @@ function reconcileRules(setup: ClusterSetup): PolicyRule[] {
     // `create` is restricted by name too, because the reconciler uses server-side apply.
     rule('', 'pods', ['create'], pods),
     rule('', 'services', ['get'], [headless]),
+    ...(setup.config.backup.enabled
+      ? [rule('batch', 'cronjobs', ['get'], [backup, secondary])]
+      : []),
     rule('', 'persistentvolumeclaims', ['get', 'patch', 'delete'], pods.map(claimOfPod)),
     rule('', 'persistentvolumeclaims', ['create']),
     rule('', 'secrets', ['create']),

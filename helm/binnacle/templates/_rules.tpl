@@ -56,6 +56,10 @@ Kubernetes allows it.
 {{- /* `create` is restricted by name too, because the reconciler uses server-side apply. */}}
 {{ include "binnacle.rule" (concat (list "" "pods" "create") $pods) }}
 {{ include "binnacle.rule" (list "" "services" "get" (include "binnacle.headless" .)) }}
+{{- if .Values.backup.enabled }}
+{{ include "binnacle.rule" (list "batch" "cronjobs" "get"
+      (printf "%s-backup" $name) (printf "%s-secondary" $name)) }}
+{{- end }}
 {{ include "binnacle.rule" (concat (list "" "persistentvolumeclaims" "get patch delete") $claims) }}
 {{ include "binnacle.rule" (list "" "persistentvolumeclaims" "create") }}
 {{- if has (include "binnacle.backupClaimOwner" .) (list "reconciler" "both") }}

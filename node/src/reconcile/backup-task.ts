@@ -1,40 +1,100 @@
 // The task for backups. It maintains their volume, and reports what the backup jobs have recorded.
-import { CONFIG_MAPS, type KitFile } from '../kubernetes/index.ts';
+import { ageText } from '../base/index.ts';
+import { CONFIG_MAPS, CRON_JOBS, type KitFile } from '../kubernetes/index.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
-import { storedBackupStatus } from '../wire/backup-status.ts';
+import { BACKUP_DUE_HOURS, storedBackupStatus } from '../wire/backup-status.ts';
 import { deferred, degraded, upToDate, type Outcome, type Task, type TaskDeps } from './task.ts';
 import { growBackupVolume, reportGrowth } from './volumes/grow.ts';
 
-export const backupTask = (deps: TaskDeps): Task => ({
-  async step({ kit, isNew }) {
-    if (kit.backup === null) return upToDate('disabled');
-    const growth = await growBackupVolume(deps.api, kit);
-    await reportGrowth(deps, growth, isNew);
-    if (growth.problems.length > 0) throw new Error(growth.problems.join('; '));
-    return lastRuns(deps, kit);
-  },
-});
+const HOUR_MS = 3_600_000;
 
-async function lastRuns({ api }: TaskDeps, kit: KitFile): Promise<Outcome> {
+interface Schedule {
+  readonly kind: 'backup' | 'secondary backup';
+  readonly cronJob: string;
+  readonly statusFile: string;
+  readonly dueHours: number;
+}
+
+export function backupTask(deps: TaskDeps): Task {
+  const firstSeenMs = new Map<string, number>();
+  return {
+    async step({ kit, isNew }) {
+      const schedules = schedulesOf(kit);
+      for (const name of firstSeenMs.keys())
+        if (schedules.every(({ cronJob }) => cronJob !== name)) firstSeenMs.delete(name);
+      if (kit.backup === null) return upToDate('disabled');
+      const growth = await growBackupVolume(deps.api, kit);
+      await reportGrowth(deps, growth, isNew);
+      if (growth.problems.length > 0) throw new Error(growth.problems.join('; '));
+      return lastRuns(deps, kit, firstSeenMs);
+    },
+  };
+}
+
+function schedulesOf({ name, backup, secondaryBackup }: KitFile): Schedule[] {
+  if (backup === null) return [];
+  const first: Schedule = {
+    kind: 'backup',
+    cronJob: `${name}-backup`,
+    statusFile: STATUS_FILE,
+    dueHours: BACKUP_DUE_HOURS,
+  };
+  if (secondaryBackup === undefined) return [first];
+  const second: Schedule = {
+    kind: 'secondary backup',
+    cronJob: `${name}-secondary`,
+    statusFile: SECONDARY_STATUS_FILE,
+    dueHours: secondaryBackup.maxAgeHours,
+  };
+  return [first, second];
+}
+
+async function lastRuns(
+  deps: TaskDeps,
+  kit: KitFile,
+  firstSeenMs: Map<string, number>,
+): Promise<Outcome> {
   const place = { namespace: kit.namespace, name: `${kit.name}-backup-status` };
   const unreadable = degraded(`cannot read ConfigMap ${place.name}`);
   // A chart before 0.6 does not grant access to this ConfigMap, which must not fail a deployment.
-  const found = await api.find(CONFIG_MAPS, place).catch(() => null);
+  const found = await deps.api.find(CONFIG_MAPS, place).catch(() => null);
   if (found === null) return unreadable;
-  const runs = [lastRun('backup', found?.data?.[STATUS_FILE]) ?? unreadable];
-  if (kit.secondaryBackup !== undefined)
-    runs.push(lastRun('secondary backup', found?.data?.[SECONDARY_STATUS_FILE]) ?? unreadable);
+  const runs: Outcome[] = [];
+  for (const schedule of schedulesOf(kit)) {
+    const { kind, statusFile } = schedule;
+    const text = found?.data?.[statusFile];
+    const status = jsonRecordIn(storedBackupStatus, text);
+    if (text !== undefined && status === undefined) runs.push(unreadable);
+    else if (status?.lastError) runs.push(degraded(`the last ${kind} failed: ${status.lastError}`));
+    else if (status?.lastSuccessAt)
+      runs.push(upToDate(`the last ${kind} succeeded at ${status.lastSuccessAt}`));
+    else runs.push(await firstRun(deps, kit, schedule, firstSeenMs));
+  }
   const message = runs.map((one) => one.message).join('; ');
   if (runs.some(({ reason }) => reason === 'Degraded')) return degraded(message);
   return runs.some(({ reason }) => reason === 'Deferred') ? deferred(message) : upToDate(message);
 }
 
-/** Undefined if the status is damaged. */
-function lastRun(kind: string, text: string | undefined): Outcome | undefined {
-  const status = jsonRecordIn(storedBackupStatus, text);
-  if (text !== undefined && status === undefined) return undefined;
-  if (status?.lastError) return degraded(`the last ${kind} failed: ${status.lastError}`);
-  if (!status?.lastSuccessAt) return deferred(`waiting for the first scheduled ${kind}`);
-  return upToDate(`the last ${kind} succeeded at ${status.lastSuccessAt}`);
+/**
+ * A Job whose pod never starts records nothing, so only the age of its CronJob shows the failure.
+ * @param firstSeenMs by CronJob. It stands in for the creation time of one that cannot be read
+ */
+async function firstRun(
+  { api, now }: TaskDeps,
+  { namespace, stopped }: KitFile,
+  { kind, cronJob: name, dueHours }: Schedule,
+  firstSeenMs: Map<string, number>,
+): Promise<Outcome> {
+  const nowMs = now().getTime();
+  const seenMs = firstSeenMs.get(name) ?? nowMs;
+  firstSeenMs.set(name, seenMs);
+  // A chart before 0.9 does not grant access to the CronJobs.
+  const cronJob = await api.find(CRON_JOBS, { namespace, name }).catch(() => undefined);
+  const waitedMs = nowMs - (Date.parse(cronJob?.metadata.creationTimestamp ?? '') || seenMs);
+  if (stopped === true || waitedMs < dueHours * HOUR_MS)
+    return deferred(`waiting for the first scheduled ${kind}`);
+  return degraded(
+    `the first ${kind} is overdue: CronJob ${name} has recorded no result in ${ageText(waitedMs)}. Check its schedule, and that its Secrets and volumes exist`,
+  );
 }

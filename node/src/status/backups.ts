@@ -5,13 +5,12 @@ import type { KubeadmMember } from '../kubeadm/member.ts';
 import { isOnNodeDisk, mountProblem } from '../kubeadm/mount.ts';
 import { nodeBackup } from '../kubeadm/backup-settings.ts';
 import { RecordError, parseJsonRecord } from '../platform/json-record.ts';
-import { storedBackupStatus } from '../wire/backup-status.ts';
+import { BACKUP_DUE_HOURS, storedBackupStatus } from '../wire/backup-status.ts';
 import { readTextFileSync } from '../platform/user-files.ts';
 import { stateFinding, type Finding } from './finding.ts';
 import type { BackupObservation, NodeObservation, Observation } from './observation.ts';
 
 const HOUR_MS = 3_600_000;
-const BACKUP_DUE_HOURS = 48;
 
 /**
  * Undefined if the file is missing: either no backup job runs, or its status is not visible from

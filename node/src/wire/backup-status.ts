@@ -1,6 +1,9 @@
 // The JSON status that a backup job writes, and that `status` and `doctor` read.
 import { z } from 'zod';
 
+/** When a backup is overdue, unless the destination has `maxAgeHours`. */
+export const BACKUP_DUE_HOURS = 48;
+
 /** Times are ISO 8601, or null if the event has not happened yet. */
 export interface BackupStatus {
   readonly version: 1;

@@ -29,6 +29,7 @@ export interface Rule {
 export function rbacRulesOf(kit: KitFile, gate = `${kit.name}-rollout`): Rule[] {
   const ordinals = Array.from({ length: SPARE_ORDINAL + 1 }, (_, i) => i);
   const leaves = Object.values(secretNames(kit));
+  const cronJobs = [`${kit.name}-backup`, `${kit.name}-secondary`];
   const isOwn = kit.tls.issuer === 'self';
   const reissues = kit.tls.issuer === 'cert-manager' ? ['delete'] : [];
   const core = (resources: string, verbs: string[], resourceNames?: string[]): Rule => ({
@@ -77,6 +78,9 @@ export function rbacRulesOf(kit: KitFile, gate = `${kit.name}-rollout`): Rule[] 
     ...(kit.backup?.claim === undefined
       ? []
       : [core('persistentvolumeclaims', ['get', 'patch'], [backupClaimName(kit)])]),
+    ...(kit.backup === null
+      ? []
+      : [{ ...core('cronjobs', ['get'], cronJobs), apiGroups: ['batch'] }]),
     core('events', ['create', 'patch', 'list']),
     { ...core('statefulsets', ['get', 'watch', 'patch'], [kit.name]), apiGroups: ['apps'] },
     { ...core('deployments', ['get', 'patch'], [gate]), apiGroups: ['apps'] },
