@@ -370,7 +370,7 @@ backup:
     # Where secondary backups are stored. Must differ from backup.destination.
     destination:
       # Destination type: none (no secondary backups), s3, azure, gcs, volume (an existing claim) or
-      # directory (see path).
+      # directory (see path). Prefer volume to directory, whose mount every member needs to start.
       kind: none
       # Settings for kind: volume.
       volume:

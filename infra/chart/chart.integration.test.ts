@@ -290,6 +290,14 @@ describe.concurrent('notes', () => {
     { disruptionBudget: { maxUnavailable: 0 } },
     { image: { tag: 'latest' } },
     {
+      backup: {
+        enabled: true,
+        secondary: { destination: { kind: 'directory', path: '/mnt/far' } },
+      },
+      extraVolumes: [{ name: 'far', nfs: { server: 'far.example', path: '/backups' } }],
+      extraVolumeMounts: [{ name: 'far', mountPath: '/mnt/far' }],
+    },
+    {
       tls: { certManager: { issuerName: 'company' }, provided: { serverSecret: 'mine' } },
       backup: { retention: { count: 3 } },
     },

@@ -912,7 +912,8 @@ export interface SecondaryArgs {
 export interface SecondaryDestinationArgs {
   /**
    * Destination type: none (no secondary backups), s3, azure, gcs, volume (an existing claim)
-   * or directory (see path). Default: none.
+   * or directory (see path). Prefer volume to directory, whose mount every member needs to
+   * start. Default: none.
    */
   kind?: SecondaryKind;
   /** Settings for kind: volume. */
@@ -932,7 +933,7 @@ export interface SecondaryDestinationArgs {
 
 /**
  * Destination type: none (no secondary backups), s3, azure, gcs, volume (an existing claim) or
- * directory (see path).
+ * directory (see path). Prefer volume to directory, whose mount every member needs to start.
  */
 export const SecondaryKind = {
   none: 'none',

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   checkKubernetesConfig,
   clusterSchema,
+  warningsOf,
   type ClusterConfigInput,
 } from '../../node/src/cluster-config/index.ts';
 import { localEffectOf } from '../../node/src/cluster-config/local-keys.ts';
@@ -77,6 +78,17 @@ describe('backup.secondary', () => {
       return checkKubernetesConfig({ backup: { ...FIRST, secondary } }, 'shop').success;
     };
     expect(['', 'shop/binnacle', 'shop/second'].map(isValid)).toEqual([false, false, true]);
+  });
+
+  it('warns about a directory, which the members mount, but not about a claim', () => {
+    const directory = setupOf({ destination: { kind: 'directory', path: '/mnt/far' } });
+    expect(warningsOf(directory.config)).toEqual([expect.stringContaining('existingClaim')]);
+    const claim = setupOf({ destination: { kind: 'volume', volume: { existingClaim: 'far' } } });
+    expect(warningsOf(claim.config)).toEqual([]);
+    const mounting = clusterObjects(claim.config, claim).filter((object) =>
+      JSON.stringify(object).includes('"claimName":"far"'),
+    );
+    expect(mounting.map(({ metadata }) => metadata.name)).toEqual(['binnacle-secondary']);
   });
 
   it('is unused by a local cluster', () => {

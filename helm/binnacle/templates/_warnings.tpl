@@ -58,6 +58,12 @@ Warnings for valid but risky settings. Mirrors warningsOf in node/src/cluster-co
 {{- end }}
 {{- end }}
 {{- $found = concat $found (include "binnacle.diskWarnings" . | fromJsonArray) }}
+{{- if and
+      (include "binnacle.hasSecondary" .)
+      (eq .Values.backup.secondary.destination.kind "directory") }}
+{{- $found = append $found
+      "backup.secondary.destination.kind: directory needs extraVolumes, which every pod mounts, so the members cannot start while that volume is unavailable; use kind: volume with volume.existingClaim" }}
+{{- end }}
 {{- $class := .Values.backup.destination.volume.class }}
 {{- if and .Values.backup.enabled $class }}
 {{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace

@@ -108,7 +108,7 @@ const secondaryDestination = section({
     .meta(structural)
     .default('none')
     .describe(
-      'Destination type: none (no secondary backups), s3, azure, gcs, volume (an existing claim) or directory (see path).',
+      'Destination type: none (no secondary backups), s3, azure, gcs, volume (an existing claim) or directory (see path). Prefer volume to directory, whose mount every member needs to start.',
     ),
   volume: secondaryVolume
     .prefault({})

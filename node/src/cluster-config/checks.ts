@@ -1,4 +1,5 @@
 // Checks that span several keys: errors for conflicts, and warnings for valid but risky settings.
+import { secondaryWarnings } from './secondary.ts';
 import type { ClusterConfig } from './shape.ts';
 import { backupProblems, diskWarnings, when } from './backup-checks.ts';
 import { clientProblems, clientWarnings } from './client-checks.ts';
@@ -217,7 +218,7 @@ export function warningsOf(config: ClusterConfig): string[] {
       found.push(
         `resources.${kind}.memory: ${usual[kind]} is used as set; a ${storage.quota} database gets ${auto[kind]} with memory: auto`,
       );
-  found.push(...diskWarnings(config));
+  found.push(...diskWarnings(config), ...secondaryWarnings(config.backup));
   if (tls.certificateLifetimeDays > tls.caLifetimeDays)
     found.push(
       `tls.certificateLifetimeDays: ${tls.certificateLifetimeDays} days is capped at the CA lifetime of ${tls.caLifetimeDays} days`,

@@ -17,3 +17,10 @@ export function secondaryOf({ secondary, encryption, compression }: Backup) {
     compression: secondary.compression === 'inherit' ? compression : secondary.compression,
   };
 }
+
+export function secondaryWarnings(backup: Backup): string[] {
+  if (!hasSecondary(backup) || backup.secondary.destination.kind !== 'directory') return [];
+  return [
+    'backup.secondary.destination.kind: directory needs extraVolumes, which every pod mounts, so the members cannot start while that volume is unavailable; use kind: volume with volume.existingClaim',
+  ];
+}
