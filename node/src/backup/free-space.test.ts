@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { loadCatalog } from './catalog.ts';
 import { updateManifest } from './manifest-store.ts';
@@ -83,9 +84,7 @@ test.for([UNVERIFIED, GOOD])(
     const safety = { reason: 'before-restore' };
     const second = manifestAt('2026-01-02T00:00:00Z').name;
     for (const newest of [GOOD, safety])
-      await expect(remaining([newest, imported], 100)).rejects.toThrow(
-        `imported snapshot ${second}`,
-      );
+      expect(await remaining([newest, imported], 100)).toEqual([1, 2]);
     expect(await remaining([GOOD, imported], 40)).toEqual([1, 2]);
     expect(await remaining([GOOD, GOOD, imported], 100)).toEqual([2, 3]);
     expect(await remaining([GOOD, imported, imported], 100)).toEqual([1, 3]);
@@ -111,4 +110,35 @@ test('deleting a compressed backup frees only its stored size', async () => {
   const snapshot = { bytes: 1_000, sha256: '0'.repeat(64) };
   const compressed: Stored = { ...GOOD, format: 2, compression: 'zstd', snapshot };
   expect(await remaining([compressed, compressed, GOOD, compressed], 200)).toEqual([3, 4]);
+});
+
+test('the next backup fits after an eviction, or else the shortfall is exact', () => {
+  const sizes = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1, maxLength: 9 });
+  fc.assert(
+    fc.property(sizes, fc.nat(400), fc.nat(20), (stored, missingBytes, marginBytes) => {
+      const backups = stored.map((bytes, i) => {
+        const manifest = manifestAt(`2026-01-0${i + 1}T00:00:00Z`, GOOD);
+        return { ...manifest, data: { ...manifest.data, bytes } };
+      });
+      const plan = (missingBytes: number) =>
+        planEviction(
+          { backups, incomplete: new Map() },
+          { owner: { name: 'shop' }, missingBytes, marginBytes, verifies: true },
+          new Date('2026-02-01'),
+        );
+      const total = (some: readonly Manifest[]) =>
+        some.reduce((sum, one) => sum + one.data.bytes, 0);
+      const { deleted, shortfall } = plan(missingBytes);
+      const fits = total(backups.slice(0, -1)) >= missingBytes - marginBytes;
+      expect(deleted).toEqual(backups.slice(0, -1).slice(0, deleted.length));
+      expect(shortfall === undefined).toBe(fits);
+      if (shortfall === undefined) {
+        expect(total(deleted)).toBeGreaterThanOrEqual(missingBytes - marginBytes);
+        if (deleted.length > 0) expect(total(deleted.slice(0, -1))).toBeLessThan(missingBytes);
+      } else {
+        expect(deleted).toEqual([]);
+        expect(plan(missingBytes - shortfall.bytes).shortfall).toBeUndefined();
+      }
+    }),
+  );
 });

@@ -1,7 +1,6 @@
 // Chooses the backups to delete early from a volume that is too small for the retention policy.
 // Space for two copies is enough.
 import type { Catalog } from './catalog.ts';
-import { BackupError } from './errors.ts';
 import type { Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';
 import { isAhead, newestOfCluster } from './retention.ts';
@@ -9,6 +8,8 @@ import { isAhead, newestOfCluster } from './retention.ts';
 export interface Shortage {
   readonly owner: Owner;
   readonly missingBytes: number;
+  /** The part of `missingBytes` that is only a precaution. It is dropped if it cannot be freed. */
+  readonly marginBytes?: number;
   /** Whether backups are verified, so that only a verified one counts as a good copy. */
   readonly verifies: boolean;
   /** The name of the backup that is being restored. */
@@ -19,19 +20,24 @@ export interface Eviction {
   readonly deleted: readonly Manifest[];
   /** No good backup would remain, so this one must pass verification first. */
   readonly unproven?: Manifest;
+  /** Set if the next backup does not fit, whatever is deleted. */
+  readonly shortfall?: Shortfall;
+}
+
+export interface Shortfall {
+  /** How much the volume must grow, including the margin. */
+  readonly bytes: number;
+  readonly kept: readonly Manifest[];
 }
 
 /** These may be the only copy of their state, although nobody has verified them. */
 const isUnique = ({ reason }: Manifest): boolean => ['before-restore', 'imported'].includes(reason);
 const isOfCluster = ({ reason }: Manifest): boolean => reason !== 'imported';
 
-/**
- * Deletes nothing unless a backup remains and the next one then fits.
- * @throws BackupError if an imported snapshot takes the space
- */
+/** Deletes nothing unless a backup remains and the next one then fits. */
 export function planEviction(
   { backups, incomplete }: Pick<Catalog, 'backups' | 'incomplete'>,
-  { owner, missingBytes, verifies, restoring }: Shortage,
+  { owner, missingBytes, marginBytes = 0, verifies, restoring }: Shortage,
   now = new Date(),
 ): Eviction {
   const all = backups
@@ -46,7 +52,10 @@ export function planEviction(
   const restored = intact.find(({ name }) => name === restoring);
   // An import has other data, so it is kept alongside the cluster's newest backup, never instead.
   const kept = restored ?? valuable.find(isOfCluster) ?? valuable[0] ?? intact[0];
-  if (kept === undefined) return { deleted: [] };
+  if (kept === undefined)
+    return missingBytes > marginBytes
+      ? { deleted: [], shortfall: { bytes: missingBytes, kept: [] } }
+      : { deleted: [] };
   const alsoKept = restored ?? valuable[0] ?? kept;
   // Otherwise a job that keeps failing would evict the good backups.
   const best = good.find(isOfCluster);
@@ -56,20 +65,25 @@ export function planEviction(
   const deletedLast = restored === undefined ? [newestImport, best] : [best, newestImport];
   const rank = (one: Manifest): number =>
     deletedLast.includes(one) ? 2 + deletedLast.indexOf(one) : Number(isValuable(one));
+  const candidates = own
+    .toReversed()
+    .sort((a, b) => rank(a) - rank(b))
+    .filter((one) => one !== kept && one !== alsoKept && one.name !== restoring);
+  const bytesOf = ({ name, data }: Manifest): number => (incomplete.has(name) ? 0 : data.bytes);
+  const freeableBytes = candidates.reduce((sum, one) => sum + bytesOf(one), 0);
+  const wantedBytes = freeableBytes >= missingBytes ? missingBytes : missingBytes - marginBytes;
+  if (freeableBytes < wantedBytes) {
+    const shortfall = { bytes: missingBytes - freeableBytes, kept: [...new Set([kept, alsoKept])] };
+    return { deleted: [], shortfall };
+  }
   const deleted: Manifest[] = [];
   let freedBytes = 0;
-  for (const backup of own.toReversed().sort((a, b) => rank(a) - rank(b))) {
-    if (freedBytes >= missingBytes) break;
-    if (backup === kept || backup === alsoKept || backup.name === restoring) continue;
+  for (const backup of candidates) {
+    if (freedBytes >= wantedBytes) break;
     deleted.push(backup);
-    if (!incomplete.has(backup.name)) freedBytes += backup.data.bytes;
+    freedBytes += bytesOf(backup);
   }
-  if (freedBytes < missingBytes && alsoKept !== kept)
-    throw new BackupError(
-      'Destination',
-      `cannot make space on the backup volume: it must keep both the cluster's backup ${kept.name} and the newer imported snapshot ${alsoKept.name}. Raise backup.destination.volume.size, restore the snapshot, or delete its files`,
-    );
-  if (freedBytes < missingBytes || deleted.length === 0) return { deleted: [] };
+  if (deleted.length === 0) return { deleted };
   const isProven = good.some((one) => one === kept || (isOfCluster(one) && !deleted.includes(one)));
   return isProven ? { deleted } : { deleted, unproven: kept };
 }

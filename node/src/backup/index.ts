@@ -20,7 +20,7 @@ export {
   timeText,
   type ArchiveSource,
 } from './archive/ranges.ts';
-export { reserveSpace } from './volume.ts';
+export { BackupVolume } from './volume.ts';
 export { prune } from './prune.ts';
 export { readSnapshot } from './read-backup.ts';
 export type { Retention } from './retention.ts';

@@ -3,20 +3,22 @@
 import { messageOf } from '../base/index.ts';
 import type { ClusterAccess } from '../cluster-access/access.ts';
 import { loadCatalog } from './catalog.ts';
+import { compressedBytesOfCluster } from './compressed-size.ts';
 import { copyDelay } from './copy-backoff.ts';
 import type { Destination } from './destinations/destination.ts';
 import type { SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
 import type { Manifest } from './manifest.ts';
-import { isOwnedBy } from './owner.ts';
+import { isOwnedBy, ownedBy, type Owner } from './owner.ts';
 import { prune } from './prune.ts';
 import { Receipt } from './receipt.ts';
 import { acceptNewCluster } from './replaced.ts';
+import { whyNotDelete } from './same-place.ts';
 import { save } from './save.ts';
 import { readKey, type BackupSettings } from './settings.ts';
 import { statusAfter, type RunResult, type StatusSink } from './status.ts';
 import { verify } from './verify.ts';
-import { VOLUME_FULL, reserveSpace } from './volume.ts';
+import { BackupVolume, VOLUME_FULL } from './volume.ts';
 
 export interface RunOptions {
   readonly access: ClusterAccess;
@@ -46,7 +48,7 @@ export async function run(options: RunOptions): Promise<RunReport> {
     const key = await readKey(options.settings);
     destination = await options.openDestination();
     const report = await work(options, destination, key);
-    await tryToRecord(options, destination, { warning: report.warning });
+    await tryToRecord(options, destination, { warning: report.warning, saved: report.backup });
     const { name, data, verified } = report.backup;
     if (verified !== null) {
       await status.emitEvent(
@@ -77,6 +79,8 @@ async function work(
    */
   const makeRoom = async (): Promise<string> => {
     try {
+      const obstacle = await whyNotDelete(destination, settings);
+      if (obstacle !== undefined) throw new BackupError('Refused', obstacle);
       const { deleted } = await prune(destination, retention, { owner: access });
       for (const { name } of deleted) note(`deleted ${name}`);
       return '';
@@ -86,11 +90,14 @@ async function work(
       return warning;
     }
   };
-  let shortage = '';
-  const reserve = async (databaseBytes: number): Promise<void> => {
-    const request = { owner: access, databaseBytes, verifies, prunesWhenFull, key, note };
-    if ((await reserveSpace(destination, request)).length > 0) shortage = VOLUME_FULL;
-  };
+  const measureCompressed = () => compressedBytesOfCluster(access);
+  const volume = new BackupVolume(destination, {
+    owner: access,
+    settings,
+    key,
+    note,
+    measureCompressed,
+  });
   // Also prune before saving, so that lowering the retention frees up a full destination.
   await destination.prepare();
   await makeRoom();
@@ -100,15 +107,16 @@ async function work(
     ...(options.isManual && { isManual: true }),
   };
   const receipt = new Receipt();
-  let backup = await save(access, destination, {
+  const saving = save(access, destination, {
     reason: 'scheduled',
     settings,
     key,
     note,
-    reserve,
+    reserve: (databaseBytes) => volume.reserve(databaseBytes),
     marks,
     receipt,
   });
+  let backup = await volume.explaining(saving);
   note(
     `saved ${backup.name}: revision ${backup.content.revision} or later, ${backup.data.bytes} bytes`,
   );
@@ -118,7 +126,7 @@ async function work(
   }
   if (accepts) await acceptNewCluster(destination, access);
   const warning = await makeRoom();
-  return { backup, warning: warning || shortage };
+  return { backup, warning: warning || (volume.hasEvicted ? VOLUME_FULL : '') };
 }
 
 /**
@@ -155,22 +163,21 @@ async function requireUsefulCopy(
 async function tryToRecord(
   { access, status, settings, note }: RunOptions,
   destination: Destination | undefined,
-  outcome: Pick<RunResult, 'error' | 'warning'>,
+  outcome: Pick<RunResult, 'error' | 'warning' | 'saved'>,
 ): Promise<void> {
   try {
     const before = await status.read();
-    // If the destination is unavailable, keep the previously recorded values.
-    const catalog =
-      destination === undefined ? undefined : await loadCatalog(destination).catch(() => undefined);
-    const backups = catalog?.backups.filter((backup) => isOwnedBy(backup, access)) ?? [];
-    const result = { backups, destination: settings.url, ...outcome };
-    const after = statusAfter(before, result, new Date());
-    const counts =
-      catalog === undefined
-        ? { backups: before?.backups ?? 0, verifiedBackups: before?.verifiedBackups ?? 0 }
-        : {};
-    await status.write({ ...after, ...counts });
+    const found = destination && (await inspect(destination, access, settings).catch(() => {}));
+    const result = { backups: undefined, ...found, destination: settings.url, ...outcome };
+    await status.write(statusAfter(before, result, new Date()));
   } catch (error) {
     note(`the status could not be written: ${messageOf(error)}`);
   }
+}
+
+async function inspect(destination: Destination, owner: Owner, settings: BackupSettings) {
+  return {
+    backups: ownedBy((await loadCatalog(destination)).backups, owner),
+    notPrunedBecause: await whyNotDelete(destination, settings),
+  };
 }

@@ -1,5 +1,6 @@
 // The settings for one destination. A command resolves them once, in cli/backup/settings.ts, and
 // passes them whole to backups, the archive and restores.
+import type { ObjectName } from '../kubernetes/index.ts';
 import type { Compression } from './compression.ts';
 import { readKeyFile, type SealingKey } from './encryption.ts';
 import type { Owner } from './owner.ts';
@@ -21,6 +22,15 @@ export interface BackupSettings {
   readonly prunesWhenFull: boolean;
   /** Where a scheduled run records its result, outside Kubernetes. */
   readonly statusFile: string;
+  /** Only with backup.secondary. Nothing is deleted that may be stored there; see same-place.ts. */
+  readonly other?: OtherDestination;
+}
+
+/** Of a cluster's two destinations, the one that a command does not use. */
+export interface OtherDestination {
+  readonly url: string;
+  readonly isSecondary: boolean;
+  readonly statusConfigMap: ObjectName;
 }
 
 export const DEFAULT_SETTINGS: Omit<BackupSettings, 'url'> = {

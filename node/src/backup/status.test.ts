@@ -29,7 +29,11 @@ test('reports the newest verified backup and when it was taken', () => {
 test('a failure keeps the previous values', () => {
   const before = statusAfter(undefined, result, NOW);
   const later = new Date('2026-11-22T12:00:00Z');
-  const failed = statusAfter(before, { backups: [], destination: '/b', error: 'full' }, later);
+  const failed = statusAfter(
+    before,
+    { backups: undefined, destination: '/b', error: 'full' },
+    later,
+  );
   expect(failed).toMatchObject({
     lastRunAt: later.toISOString(),
     lastSuccessAt: NOW.toISOString(),
@@ -40,13 +44,24 @@ test('a failure keeps the previous values', () => {
   });
 });
 
+test('a backup is not reported in another bucket, nor after it has disappeared', () => {
+  const before = statusAfter(undefined, { ...result, destination: 's3://old/shop' }, NOW);
+  const failed = (destination: string, backups?: []) =>
+    statusAfter(before, { backups, destination, error: 'denied' }, NOW);
+  const none = { lastVerified: null, lastVerifiedAt: null, backups: 0, verifiedBackups: 0 };
+  expect(failed('s3://new/shop')).toMatchObject({ ...none, lastSuccessAt: null });
+  expect(failed('s3://new/shop', [])).toMatchObject(none);
+  expect(failed('s3://old/shop', [])).toMatchObject(none);
+  expect(failed('s3://old/shop/?sse=AES256')).toMatchObject({ verifiedBackups: 1, backups: 2 });
+});
+
 test('a backup dated in the future is not reported as the newest, which would suppress age alerts', () => {
   const ahead = manifestAt('2027-11-21T00:00:00Z', { verified: VERIFIED });
   const before = statusAfter(undefined, { ...result, backups: [ahead] }, new Date(ahead.savedAt));
   const after = statusAfter(before, { ...result, backups: [ahead, verified] }, NOW);
   expect(after).toMatchObject({ lastVerifiedAt: verified.savedAt, verifiedBackups: 2 });
   expect(after.lastVerified?.name).toBe(verified.name);
-  const failed = statusAfter(before, { backups: [], destination: '/b', error: 'full' }, NOW);
+  const failed = statusAfter(before, { backups: undefined, destination: '/b', error: 'full' }, NOW);
   expect(failed).toMatchObject({ lastVerifiedAt: null, lastVerified: null });
 });
 

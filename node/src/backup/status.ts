@@ -19,53 +19,83 @@ import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.
 import { storedBackupStatus, type BackupStatus } from '../wire/backup-status.ts';
 import { loadCatalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
+import { namesSamePlace } from './destinations/place.ts';
 import type { Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';
 import { isAhead, newestOfCluster } from './retention.ts';
 
 export interface RunResult {
-  /** Only this cluster's backups. */
-  readonly backups: readonly Manifest[];
+  /** Only this cluster's backups. Undefined if the destination could not be listed. */
+  readonly backups: readonly Manifest[] | undefined;
+  /** The backup of this run. Credentials that can only write show no other. */
+  readonly saved?: Manifest;
   readonly destination: string;
   readonly error?: string;
   readonly warning?: string;
+  readonly notPrunedBecause?: string | undefined;
 }
 
-/** @param before the previous status; undefined on the first run */
-export function statusAfter(
-  before: Partial<BackupStatus> | undefined,
-  { backups, destination, error = '', warning = '' }: RunResult,
-  now: Date,
-): BackupStatus {
+type Before = Partial<BackupStatus> | undefined;
+
+/** @param previous undefined on the first run */
+export function statusAfter(previous: Before, result: RunResult, now: Date): BackupStatus {
+  const { backups, saved, destination, error = '', warning = '' } = result;
+  const before = unlessMoved(previous, destination);
   const at = now.toISOString();
-  const newest = backups.find((backup) => backup.verified !== null && !isAhead(backup, now));
-  const verified = newest?.verified;
-  const savedAt = before?.lastVerifiedAt ?? '';
-  const known = isAhead({ savedAt }, now) ? undefined : before;
+  const contents = backups ? contentsOf(backups, now) : lastKnownContents(before, now);
   return {
     version: 1,
     lastRunAt: at,
     lastSuccessAt: error === '' ? at : (before?.lastSuccessAt ?? null),
-    lastVerifiedAt: newest?.savedAt ?? known?.lastVerifiedAt ?? null,
-    lastVerified:
-      newest === undefined || verified === undefined || verified === null
-        ? (known?.lastVerified ?? null)
-        : {
-            name: newest.name,
-            savedAt: newest.savedAt,
-            verifiedAt: verified.at,
-            revision: verified.revision,
-            keys: verified.keys,
-            bytes: newest.data.bytes,
-            verificationMs: verified.tookMs,
-          },
+    ...contents,
+    ...(saved && { lastBackup: saved.name }),
     lastError: error,
     lastErrorAt: error === '' ? (before?.lastErrorAt ?? null) : at,
     lastWarning: warning,
-    replaces: (newestOfCluster(backups, now) ?? before)?.replaces,
+    notPrunedBecause: backups ? result.notPrunedBecause : before?.notPrunedBecause,
+    replaces: (newestOfCluster(backups ?? [], now) ?? before)?.replaces,
+    destination,
+  };
+}
+
+/** What was recorded for another bucket says nothing about this one. */
+const unlessMoved = (before: Before, destination: string): Before =>
+  namesSamePlace(before?.destination || destination, destination) ? before : undefined;
+
+type Contents = Pick<
+  BackupStatus,
+  'lastVerifiedAt' | 'lastVerified' | 'lastBackup' | 'backups' | 'verifiedBackups'
+>;
+
+function contentsOf(backups: readonly Manifest[], now: Date): Contents {
+  const newest = backups.find((backup) => backup.verified !== null && !isAhead(backup, now));
+  return {
+    lastVerifiedAt: newest?.savedAt ?? null,
+    lastVerified: newest?.verified
+      ? {
+          name: newest.name,
+          savedAt: newest.savedAt,
+          verifiedAt: newest.verified.at,
+          revision: newest.verified.revision,
+          keys: newest.verified.keys,
+          bytes: newest.data.bytes,
+          verificationMs: newest.verified.tookMs,
+        }
+      : null,
+    lastBackup: backups[0]?.name,
     backups: backups.length,
     verifiedBackups: backups.filter((backup) => backup.verified !== null).length,
-    destination,
+  };
+}
+
+function lastKnownContents(before: Before, now: Date): Contents {
+  const known = isAhead({ savedAt: before?.lastVerifiedAt ?? '' }, now) ? undefined : before;
+  return {
+    lastVerifiedAt: known?.lastVerifiedAt ?? null,
+    lastVerified: known?.lastVerified ?? null,
+    lastBackup: before?.lastBackup,
+    backups: before?.backups ?? 0,
+    verifiedBackups: before?.verifiedBackups ?? 0,
   };
 }
 
@@ -81,16 +111,14 @@ export async function recordVerified(
 ): Promise<void> {
   const backups = (await loadCatalog(destination)).backups.filter((one) => isOwnedBy(one, owner));
   if (backups.every(({ verified }) => verified === null)) return;
-  const before = await sink.read();
-  const after = statusAfter(before, { backups, destination: destination.label }, new Date());
+  const before = unlessMoved(await sink.read(), destination.label);
+  const now = new Date();
+  const after = statusAfter(before, { backups, destination: destination.label }, now);
   await sink.write({
     ...after,
     ...before,
-    lastVerifiedAt: after.lastVerifiedAt,
-    lastVerified: after.lastVerified,
+    ...contentsOf(backups, now),
     replaces: after.replaces,
-    backups: after.backups,
-    verifiedBackups: after.verifiedBackups,
     destination: after.destination,
   });
 }

@@ -1,116 +1,189 @@
-// Frees space in a backup directory for one more copy of the database.
+// Frees space in a backup directory for one more backup.
 import { statfs } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { sizeText } from '../base/humanize.ts';
+import { codeOf } from '../base/index.ts';
 import { loadCatalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
 import { DirectoryDestination } from './destinations/directory.ts';
 import { serviceOf } from './destinations/urls.ts';
 import type { SealingKey } from './encryption.ts';
-import { isBackupError } from './errors.ts';
-import { planEviction, type Eviction, type Shortage } from './free-space.ts';
+import { BackupError, isBackupError } from './errors.ts';
+import { planEviction, type Eviction, type Shortage, type Shortfall } from './free-space.ts';
 import type { Manifest } from './manifest.ts';
 import { removeBackup } from './manifest-store.ts';
+import { whyNotDelete } from './same-place.ts';
+import type { BackupSettings } from './settings.ts';
 import { verify } from './verify.ts';
 
-/** For encryption, the manifest, and a database that grows before it is copied. */
+/** Encryption, the manifest, and the file system's rounding to whole blocks. */
+const storedBytesOf = (bytes: number): number => bytes * 1.001 + 16 * 1024;
+/** For a database that grows before it is copied. */
 const MARGIN = 1.05;
+/** A file system is smaller than the claim that it is created for. */
+const CLAIM_FACTOR = 1.05;
 /** A running job keeps writing, and adds the manifest right after the data. */
 const IDLE_MS = 10_000;
 
 export const VOLUME_FULL =
   'the backup volume is too small for backup.retention, so the oldest backups are deleted early. Raise backup.destination.volume.size, or lower the retention';
 
-export interface SpaceRequest extends Omit<Shortage, 'missingBytes'> {
-  readonly databaseBytes: number;
-  /** Otherwise only unfinished uploads are deleted. */
-  readonly prunesWhenFull: boolean;
+export interface VolumeOptions extends Pick<Shortage, 'owner' | 'restoring'> {
+  /** Without `prunesWhenFull`, only unfinished uploads are deleted. */
+  readonly settings: BackupSettings;
   readonly key: SealingKey | undefined;
+  /** Reads the whole snapshot, so it is called only if an uncompressed one would not fit. */
+  readonly measureCompressed?: (() => Promise<number>) | undefined;
   readonly note: (line: string) => void;
 }
 
-/**
- * Does nothing in a bucket. Returns the backups that it has deleted.
- * @throws BackupError
- */
-export async function reserveSpace(
-  destination: Destination,
-  request: SpaceRequest,
-): Promise<readonly Manifest[]> {
-  if ((await missingBytesOf(destination, request)) <= 0) return [];
-  await removeLeftovers(destination, request);
-  const { deleted } = await provenEviction(destination, request, 0);
-  for (const backup of deleted) {
-    await removeBackup(destination, backup);
-    request.note(`deleted ${backup.name}: ${VOLUME_FULL}`);
+/** The space for one new backup. Does nothing in a bucket. All methods throw BackupError. */
+export class BackupVolume {
+  /** Whether `reserve` has deleted a backup. */
+  hasEvicted = false;
+  private readonly destination: Destination;
+  private readonly options: VolumeOptions;
+  private compressedBytes: number | undefined;
+  /** Why the backup is not expected to fit, and what to do. */
+  private problem: string | undefined;
+
+  constructor(destination: Destination, options: VolumeOptions) {
+    this.destination = destination;
+    this.options = options;
   }
-  return deleted;
-}
 
-/**
- * The backups that `reserveSpace` would delete.
- * @param proves runs the verification that it would need now
- */
-export async function previewSpace(
-  destination: Destination,
-  request: SpaceRequest,
-  proves: boolean,
-): Promise<readonly Manifest[]> {
-  if ((await missingBytesOf(destination, request)) <= 0) return [];
-  const leftovers = await leftoversOf(destination, request);
-  const bytes = leftovers.reduce((sum, one) => sum + one.bytes, 0);
-  return (await (proves ? provenEviction : eviction)(destination, request, bytes)).deleted;
-}
+  /**
+   * Does not fail for lack of space, because a file system that compresses can store more than it
+   * reports. Pass the copy to `explaining`.
+   */
+  async reserve(databaseBytes: number): Promise<void> {
+    const neededBytes = await this.neededBytes(databaseBytes);
+    if (neededBytes === undefined) return;
+    const obstacle = await whyNotDelete(this.destination, this.options.settings);
+    this.problem = obstacle && `nothing is deleted to make space, because ${obstacle}`;
+    if (obstacle !== undefined) return;
+    await this.removeLeftovers();
+    const { deleted, shortfall } = await this.provenEviction(neededBytes, 0);
+    if (shortfall !== undefined) this.problem = await this.tooSmall(neededBytes, shortfall);
+    for (const backup of deleted) {
+      await removeBackup(this.destination, backup);
+      this.hasEvicted = true;
+      this.options.note(`deleted ${backup.name}: ${VOLUME_FULL}`);
+    }
+  }
 
-async function missingBytesOf({ label }: Destination, { databaseBytes }: SpaceRequest) {
-  // Some network file systems report no size.
-  const found = serviceOf(label) ? undefined : await statfs(label).catch(() => undefined);
-  return found?.blocks ? databaseBytes * MARGIN - found.bavail * found.bsize : 0;
-}
+  /**
+   * The backups that `reserve` would delete, and why the next one would still not fit.
+   * @param proves runs the verification that it would need now
+   */
+  async preview(
+    databaseBytes: number,
+    proves: boolean,
+  ): Promise<{ deleted: readonly Manifest[]; problem?: string | undefined }> {
+    const neededBytes = await this.neededBytes(databaseBytes);
+    if (neededBytes === undefined) return { deleted: [] };
+    if (await whyNotDelete(this.destination, this.options.settings)) return { deleted: [] };
+    const leftoverBytes = (await this.leftovers()).reduce((sum, one) => sum + one.bytes, 0);
+    const { deleted, shortfall } = proves
+      ? await this.provenEviction(neededBytes, leftoverBytes)
+      : await this.eviction(neededBytes, leftoverBytes);
+    return { deleted, problem: shortfall && (await this.tooSmall(neededBytes, shortfall)) };
+  }
 
-async function eviction(
-  destination: Destination,
-  request: SpaceRequest,
-  leftoverBytes: number,
-): Promise<Eviction> {
-  if (!request.prunesWhenFull) return { deleted: [] };
-  const missingBytes = (await missingBytesOf(destination, request)) - leftoverBytes;
-  return planEviction(await loadCatalog(destination), { ...request, missingBytes });
-}
-
-async function provenEviction(
-  destination: Destination,
-  request: SpaceRequest,
-  leftoverBytes: number,
-): Promise<Eviction> {
-  for (const tried = new Set<string>(); ;) {
-    const plan = await eviction(destination, request, leftoverBytes);
-    const { unproven } = plan;
-    if (unproven === undefined) return plan;
-    if (tried.has(unproven.name)) return { deleted: [] };
-    tried.add(unproven.name);
-    request.note(
-      `verifying ${unproven.name}, because the volume has no space to keep another backup`,
-    );
-    await verify(destination, unproven, { key: request.key }).catch((error: unknown) => {
-      if (!isBackupError(error, 'Damaged')) throw error;
-      request.note(error.message);
+  /** Replaces the error of a full disk with what `reserve` knows about it. */
+  explaining<T>(saving: Promise<T>): Promise<T> {
+    return saving.catch((error: unknown) => {
+      const isFull = isBackupError(error) && codeOf(error.cause) === 'ENOSPC';
+      if (!isFull || this.problem === undefined) throw error;
+      const message = `cannot write to directory ${this.destination.label}: the disk is full, and ${this.problem}`;
+      throw new BackupError('Destination', message, { cause: error });
     });
   }
-}
 
-async function leftoversOf(destination: Destination, { prunesWhenFull }: SpaceRequest) {
-  const parts = await new DirectoryDestination(destination.label).partialUploads();
-  return [...parts, ...(prunesWhenFull ? (await loadCatalog(destination)).orphans : [])];
-}
-
-/** Watches them instead of trusting their age, because a file server has its own clock. */
-async function removeLeftovers(destination: Destination, request: SpaceRequest): Promise<void> {
-  const before = (await leftoversOf(destination, request)).map((one) => JSON.stringify(one));
-  if (before.length === 0) return;
-  await sleep(IDLE_MS);
-  for (const leftover of await leftoversOf(destination, request)) {
-    if (!before.includes(JSON.stringify(leftover))) continue;
-    await destination.remove(leftover.name);
-    request.note(`deleted ${leftover.name}, which an interrupted backup left behind`);
+  /** The size of the next backup, or undefined if it fits with its margin. */
+  private async neededBytes(databaseBytes: number): Promise<number | undefined> {
+    const { freeBytes } = await this.space();
+    const unlessFits = (bytes: number) =>
+      storedBytesOf(bytes) * MARGIN > freeBytes ? storedBytesOf(bytes) : undefined;
+    if (databaseBytes === 0 || unlessFits(databaseBytes) === undefined) return undefined;
+    const { settings, measureCompressed } = this.options;
+    if (settings.compression === 'none' || !settings.prunesWhenFull || !measureCompressed)
+      return unlessFits(databaseBytes);
+    this.compressedBytes ??= await measureCompressed();
+    return unlessFits(this.compressedBytes);
   }
+
+  private async space(): Promise<{ freeBytes: number; totalBytes: number }> {
+    const { label } = this.destination;
+    const found = serviceOf(label) ? undefined : await statfs(label).catch(() => undefined);
+    // Some network file systems report no size.
+    if (!found?.blocks) return { freeBytes: Infinity, totalBytes: Infinity };
+    return { freeBytes: found.bavail * found.bsize, totalBytes: found.blocks * found.bsize };
+  }
+
+  private async eviction(neededBytes: number, leftoverBytes: number): Promise<Eviction> {
+    const { owner, restoring, settings } = this.options;
+    if (!settings.prunesWhenFull) return { deleted: [] };
+    const { freeBytes } = await this.space();
+    return planEviction(await loadCatalog(this.destination), {
+      owner,
+      restoring,
+      verifies: settings.verifies,
+      missingBytes: neededBytes * MARGIN - freeBytes - leftoverBytes,
+      marginBytes: neededBytes * (MARGIN - 1),
+    });
+  }
+
+  private async provenEviction(neededBytes: number, leftoverBytes: number): Promise<Eviction> {
+    const { key, note } = this.options;
+    for (const tried = new Set<string>(); ;) {
+      const plan = await this.eviction(neededBytes, leftoverBytes);
+      const { unproven } = plan;
+      if (unproven === undefined) return plan;
+      if (tried.has(unproven.name)) return { deleted: [] };
+      tried.add(unproven.name);
+      note(`verifying ${unproven.name}, because the volume has no space to keep another backup`);
+      await verify(this.destination, unproven, { key }).catch((error: unknown) => {
+        if (!isBackupError(error, 'Damaged')) throw error;
+        note(error.message);
+      });
+    }
+  }
+
+  private async tooSmall(neededBytes: number, { bytes, kept }: Shortfall): Promise<string> {
+    // The new backup is the one that remains next time, and it may be larger than today's.
+    const growthBytes = Math.max(0, neededBytes - (kept[0]?.data.bytes ?? 0));
+    const sizeBytes = ((await this.space()).totalBytes + bytes + growthBytes) * CLAIM_FACTOR;
+    const names = kept.map(
+      ({ name, reason }) => `${reason === 'imported' ? 'imported snapshot' : 'backup'} ${name}`,
+    );
+    const beside = kept.length === 0 ? '' : ` alongside ${names.join(' and ')}, which must remain`;
+    const otherwise = kept.length > 1 ? ', restore the snapshot, or delete its files' : '';
+    return `the next backup (${sizeText(Math.ceil(neededBytes))}) does not fit${beside}. Raise backup.destination.volume.size to at least ${quantityOf(sizeBytes)}${otherwise}`;
+  }
+
+  private async leftovers() {
+    const { destination, options } = this;
+    const parts = await new DirectoryDestination(destination.label).partialUploads();
+    if (!options.settings.prunesWhenFull) return parts;
+    return [...parts, ...(await loadCatalog(destination)).orphans];
+  }
+
+  /** Watches them instead of trusting their age, because a file server has its own clock. */
+  private async removeLeftovers(): Promise<void> {
+    const before = (await this.leftovers()).map((one) => JSON.stringify(one));
+    if (before.length === 0) return;
+    await sleep(IDLE_MS);
+    for (const leftover of await this.leftovers()) {
+      if (!before.includes(JSON.stringify(leftover))) continue;
+      await this.destination.remove(leftover.name);
+      this.options.note(`deleted ${leftover.name}, which an interrupted backup left behind`);
+    }
+  }
+}
+
+/** A Kubernetes quantity, rounded up. */
+function quantityOf(bytes: number): string {
+  const mebibytes = Math.ceil(bytes / 2 ** 20);
+  return mebibytes < 1024 ? `${mebibytes}Mi` : `${Math.ceil(mebibytes / 1024)}Gi`;
 }

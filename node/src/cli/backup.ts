@@ -11,6 +11,7 @@ import {
   type BackupSettings,
   type Manifest,
 } from '../backup/index.ts';
+import { whyNotDelete } from '../backup/same-place.ts';
 import { sizeText } from '../base/index.ts';
 import { SOURCE_CLUSTER, archiveSource, sourceOwnerOf } from './backup/archive-flags.ts';
 import { CHANGES_FLAGS, printChanges } from './backup/changes.ts';
@@ -239,6 +240,8 @@ async function runPrune(settings: BackupSettings, flags: Flags): Promise<void> {
   using destination = await openWatched(settings.url);
   const dryRun = flags.bool('dry-run');
   const { owner, retention } = settings;
+  const obstacle = await whyNotDelete(destination, settings);
+  if (obstacle !== undefined) throw new Error(`cannot delete backups: ${obstacle}`);
   const pruned = await prune(destination, retention, { owner, dryRun });
   const verb = dryRun ? 'would delete' : 'deleted';
   for (const { name, data } of pruned.deleted) {

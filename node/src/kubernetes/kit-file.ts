@@ -173,7 +173,11 @@ type Immutable<T> = { readonly [Key in keyof T]: Immutable<T[Key]> };
 
 export type KitFile = Immutable<z.output<typeof kitFile>>;
 /** With `isSecondary`, `backup` holds the settings of the secondary destination. */
-export type SelectedKit = KitFile & { readonly isSecondary?: true };
+export type SelectedKit = KitFile & {
+  readonly isSecondary?: true;
+  /** With `isSecondary`, the settings of the first destination. */
+  readonly firstBackup?: KitFile['backup'];
+};
 export type KitTls = KitFile['tls'];
 export type KitBackup = NonNullable<KitFile['backup']>;
 export type KitBootstrap = NonNullable<KitFile['bootstrap']>;

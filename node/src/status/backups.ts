@@ -26,6 +26,7 @@ export function observeBackup(file: string): BackupObservation | undefined {
       lastError: status.lastError || undefined,
       lastVerified: status.lastVerified ?? undefined,
       replaces: status.replaces,
+      notPrunedBecause: status.notPrunedBecause,
       maxAgeHours: status.maxAgeHours,
     };
   } catch (error) {
@@ -54,7 +55,26 @@ export function backupFindings(seen: Observation): Finding[] {
     ...nodeFindings(seen),
     ...scheduleFindings('backup', seen.backup, seen.nowMs),
     ...scheduleFindings('secondary backup', seen.secondaryBackup, seen.nowMs),
+    ...pruningFindings('backup', seen.backup),
+    ...pruningFindings('secondary backup', seen.secondaryBackup),
     ...secondaryFindings(seen),
+  ];
+}
+
+function pruningFindings(
+  kind: 'backup' | 'secondary backup',
+  backup: BackupObservation | undefined,
+): Finding[] {
+  if (backup?.notPrunedBecause === undefined) return [];
+  // The Job's message states the problem first, then the fix.
+  const [problem, ...fix] = backup.notPrunedBecause.split('. ');
+  const again = `The next ${kind} checks again`;
+  return [
+    {
+      severity: 'warning',
+      what: `old ${kind}s are not deleted: ${problem}`,
+      advice: [...fix, again].join('. '),
+    },
   ];
 }
 

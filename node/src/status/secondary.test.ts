@@ -43,3 +43,9 @@ test('a cluster that lacks the data of a secondary backup is reported', () => {
     expect.stringMatching(/empty: secondary backup b0$/),
   ]);
 });
+
+test('a destination that deletes nothing to protect the other is reported', () => {
+  expect(findings({ notPrunedBecause: 'both are the same place. Move one' })).toEqual([
+    'old secondary backups are not deleted: both are the same place',
+  ]);
+});

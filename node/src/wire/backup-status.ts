@@ -20,6 +20,10 @@ export interface BackupStatus {
     readonly bytes: number;
     readonly verificationMs: number;
   };
+  /** The name of the newest backup, verified or not. Version 0.8 does not record it. */
+  readonly lastBackup?: string | undefined;
+  /** Set while nothing is deleted, to protect the backups of the cluster's other destination. */
+  readonly notPrunedBecause?: string | undefined;
   /** '' if the last run succeeded. */
   readonly lastError: string;
   readonly lastErrorAt: string | null;
@@ -59,6 +63,8 @@ export const storedBackupStatus: z.ZodType<Partial<BackupStatus>> = z.looseObjec
     })
     .nullable()
     .exactOptional(),
+  lastBackup: text,
+  notPrunedBecause: text,
   lastError: text,
   lastErrorAt: time,
   lastWarning: text,

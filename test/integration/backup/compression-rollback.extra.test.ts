@@ -1,74 +1,69 @@
-// Version 0.7.0 cannot read a compressed backup. After a rollback, it must neither delete one nor
-// restore older data in its place without being told to.
-import { existsSync, readFileSync, utimesSync } from 'node:fs';
+// The steps of "Before you roll back to 0.7.0" in docs/tasks/upgrade.md, with that release.
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { repositoryDirectory } from '../../support/paths.ts';
 import { run } from '../../support/process.ts';
-import { ArchiverProcess } from './archiver-process.ts';
-import { ZSTD, backupSite } from './backup-site.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
+import { startVolume } from './compressed-volume.ts';
+import { startKitPod } from './kit-pod.ts';
 
-const installed = await run(join(repositoryDirectory, 'test/compat/install.sh'), ['bb80ea42'], {
-  timeoutMs: 600_000,
-});
-const OLD = join(installed.stdout.trim(), 'node/bin/binnacle');
-const OPTIONS = { timeout: 600_000, skip: installed.code !== 0 };
-const UNREADABLE = { code: 1, stderr: expect.stringContaining('format is 2, but must be 1') };
-if (OPTIONS.skip) console.warn(`skipped: ${installed.stderr}`);
+const RELEASE_0_7 = 'bb80ea42';
+const options = { timeout: 600_000 };
 
-async function site() {
-  const all = await backupSite();
-  const old = (...args: string[]) => all.runWith(OLD, ...args);
-  const dataDir = `--data-dir=${join(all.cluster.directory, 'new')}`;
-  const plan = (...flags: string[]) =>
-    old('restore', '--from', all.directory, '--plan', dataDir, ...flags);
-  return { ...all, old, plan };
+function oldBinnacle(): string {
+  const install = join(repositoryDirectory, 'test/compat/install.sh');
+  return join(String(execFileSync(install, [RELEASE_0_7])).trim(), 'node/bin/binnacle');
 }
 
-test('0.7.0 keeps compressed backups, and does not pass over one', OPTIONS, async () => {
-  const { directory, backUp, restore, files, old, plan } = await site();
-  const plain = await backUp('plain');
-  await backUp('compressed', ZSTD);
-  expect(await plan()).toMatchObject(UNREADABLE);
-  expect(await plan('--name', plain.name)).toMatchObject({ code: 0 });
+test('0.7.0 keeps taking backups once the compressed ones are pruned', options, async (context) => {
+  await using stack = new AsyncDisposableStack();
+  const { pod, configure, stored, succeed } = await startVolume(stack, context, 2.4);
+  const args = ['backup', 'run', `--endpoints=${pod.endpoints.join()}`];
+  const backUpWithOld = () => run(oldBinnacle(), args, { env: pod.environment });
+  configure({ compression: 'zstd' });
+  for (let i = 0; i < 3; i++) await succeed('backup', 'run');
+  configure({});
+  await succeed('backup', 'run');
+  expect((await backUpWithOld()).stderr).toContain('the disk is full');
 
-  await restore('--in-place', '--name', plain.name);
-  await restore('--in-place', '--name', plain.name, ZSTD);
-  expect(await old('restore', '--from', directory, '--undo', '--plan')).toMatchObject(UNREADABLE);
-  expect(await old('backup', 'list', directory)).toMatchObject({ code: 0 });
-
-  // Data without a manifest is pruned only once it is an hour old.
-  for (const file of files('')) utimesSync(join(directory, file), 0, 0);
-  const objects = files('.zst').flatMap((data) => [data, data.replace('.snapshot.zst', '.json')]);
-  const contents = () => objects.map((object) => readFileSync(join(directory, object), 'hex'));
-  const before = contents();
-  expect(before).toHaveLength(4);
-  for (const command of ['run', 'prune']) {
-    const outcome = await old('backup', command, directory, '--keep=1', '--keep-days=0');
-    expect(outcome).toMatchObject({ code: 0 });
-  }
-  expect(existsSync(join(directory, plain.data.object))).toBe(false);
-  expect(contents()).toEqual(before);
-  expect(await plan()).toMatchObject({ code: 0 });
+  configure({ retention: { count: 1, days: 0 } });
+  await succeed('backup', 'run');
+  expect(stored()).toEqual([expect.stringMatching(/\.snapshot$/)]);
+  configure({});
+  for (let i = 0; i < 3; i++) expect(await backUpWithOld()).toMatchObject({ code: 0 });
 });
 
-test('0.7.0 continues an archive whose base backup is compressed', OPTIONS, async () => {
-  const { cluster, client, directory, endpoints, succeeds, backUp, files, old, plan } =
-    await site();
-  using archiver = new ArchiverProcess([directory, endpoints, '--interval=100ms', ZSTD]);
-  await archiver.logged('saved base backup');
-  await client.put('key', 'only in the log');
-  expect(await archiver.stop()).toBe(0);
-  expect(files('.snapshot.zst')).toHaveLength(1);
-  const dataDir = `--data-dir=${join(cluster.directory, 'current')}`;
-  expect(await succeeds('restore', '--from', directory, dataDir)).toContain('2 keys');
-  expect(await plan()).toMatchObject(UNREADABLE);
-
-  const before = files('');
-  expect(await old('archive', directory, '--base-backup')).toMatchObject({ code: 0 });
-  expect(files('')).toEqual(expect.arrayContaining(before));
-  expect(await plan()).toMatchObject({ code: 0, stdout: expect.stringContaining('2 keys') });
-
-  const { name } = await backUp('after the archive', ZSTD, '--skip-verify');
-  expect((await plan()).stdout).toContain(`the newer backup ${name} has an unreadable manifest`);
+test('0.7.0 restores the newest timeline only with a plain base backup', options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const { client, directory, endpoints } = await startKitPod(stack);
+  const archive = join(directory, 'archive');
+  const binnacle = async (...args: string[]): Promise<void> => {
+    const { code, stderr } = await runBinnacle([...args, `--endpoints=${endpoints.join()}`]);
+    expect(code, stderr).toBe(0);
+  };
+  const archiveFor = async (...flags: string[]): Promise<void> => {
+    const args = ['archive', archive, `--endpoints=${endpoints.join()}`, ...flags];
+    const archiver = spawn(join(repositoryDirectory, 'node/bin/binnacle'), args);
+    stack.defer(() => void archiver.kill());
+    const exited = once(archiver, 'exit');
+    let log = '';
+    archiver.stderr.on('data', (text: Buffer) => (log += text.toString()));
+    await expect.poll(() => log, { timeout: 120_000 }).toContain('saved base backup');
+    archiver.kill();
+    await exited;
+  };
+  const restoreWithOld = async (name: string) => {
+    const args = ['restore', `--from=${archive}`, `--data-dir=${join(directory, name)}`];
+    const { stdout, stderr } = await run(oldBinnacle(), args);
+    return stdout + stderr;
+  };
+  await archiveFor();
+  await binnacle('restore', `--from=${archive}`, '--in-place', '--yes=binnacle');
+  await client.put('later', 'value');
+  await archiveFor('--compression=zstd');
+  expect(await restoreWithOld('abandoned')).toMatch(/Restored .*: 1 keys/);
+  await binnacle('archive', archive, '--base-backup');
+  expect(await restoreWithOld('newest')).toMatch(/Restored .*: 2 keys/);
 });

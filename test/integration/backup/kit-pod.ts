@@ -43,6 +43,8 @@ export async function startKitPod(stack: AsyncDisposableStack) {
   };
   return {
     directory: cluster.directory,
+    endpoints: cluster.endpoints,
+    client,
     api,
     environment,
     configure(backup: Partial<KitBackup>, secondary?: Partial<KitBackup>): void {

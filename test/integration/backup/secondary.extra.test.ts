@@ -84,6 +84,22 @@ test('each destination has its own credentials, retention, key and status', opti
   expect(pod.status('secondary.json')).toBeUndefined();
 });
 
+test('two endpoints of one server do not prune each other', options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const { pod, far, succeed } = await startBoth(stack);
+  const endpoint = far.destination.endpoint.replace('127.0.0.1', 'localhost');
+  const first = { destination: { ...far.destination, endpoint }, retention: { count: 1, days: 0 } };
+  pod.configure(first, { destination: far.destination });
+  for (const args of [SECONDARY_RUN, SECONDARY_RUN, ['backup', 'run']]) await succeed(args, FAR);
+  expect(far.manifests()).toHaveLength(3);
+  expect(pod.status('status.json')?.lastWarning).toContain('the same place');
+
+  pod.configure(first);
+  await succeed(['backup', 'run'], FAR);
+  expect(far.manifests()).toHaveLength(1);
+  expect(pod.status('status.json')?.lastWarning).toBe('');
+});
+
 test('0.7.0 rejects --secondary, and restores such a backup by its URL', options, async () => {
   await using stack = new AsyncDisposableStack();
   const { pod, near, far, succeed, keyFile } = await startBoth(stack);

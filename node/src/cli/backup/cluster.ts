@@ -28,7 +28,7 @@ export async function selectedKit(flags: Flags): Promise<SelectedKit | undefined
     throw new UsageError(
       '--secondary is set, but there is no secondary destination: set backup.secondary.destination and deploy',
     );
-  return { ...kit, backup: kit.secondaryBackup, isSecondary: true };
+  return { ...kit, backup: kit.secondaryBackup, firstBackup: kit.backup, isSecondary: true };
 }
 
 /**

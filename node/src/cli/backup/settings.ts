@@ -13,7 +13,7 @@ import {
 } from '../../backup/index.ts';
 import { localCluster } from '../../cluster-access/local-cluster.ts';
 import { nodeBackup, type NodeBackup } from '../../kubeadm/backup-settings.ts';
-import type { KitBackup, KitFile } from '../../kubernetes/index.ts';
+import type { KitBackup, SelectedKit } from '../../kubernetes/index.ts';
 import { workingDirectory } from '../../platform/process/invocation.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import type { Flags } from '../../terminal/flags.ts';
@@ -37,7 +37,7 @@ type Configured = Partial<BackupSettings>;
 export async function settingsOf(
   given: string,
   flags: Flags,
-  kit: KitFile | undefined,
+  kit: SelectedKit | undefined,
   use: Use = 'read',
 ): Promise<BackupSettings> {
   const node = nodeBackup();
@@ -74,10 +74,10 @@ function retentionOf(flags: Flags, configured: Retention): Retention {
 async function configured(
   given: string,
   flags: Flags,
-  { kit, node }: { kit: KitFile | undefined; node: NodeBackup | undefined },
+  { kit, node }: { kit: SelectedKit | undefined; node: NodeBackup | undefined },
   use: Use,
 ): Promise<Configured> {
-  if (kit?.backup) return ofKit(kit.backup, given);
+  if (kit?.backup) return { ...ofKit(kit.backup, given), ...otherOf(kit) };
   if (node !== undefined) return ofNode(node, given);
   if (kit !== undefined || !(await isOfLocalCluster(flags))) return {};
   if (given === '' && use !== 'named-only') return ofLocalCluster(flags);
@@ -97,6 +97,13 @@ function ofKit(backup: KitBackup, given: string): Configured {
     verifies: backup.verify,
     prunesWhenFull: isOwnDestination && backup.pruneWhenFull === true,
   };
+}
+
+function otherOf(kit: SelectedKit): Configured {
+  const other = kit.isSecondary ? kit.firstBackup : kit.secondaryBackup;
+  if (!other) return {};
+  const statusConfigMap = { namespace: kit.namespace, name: `${kit.name}-backup-status` };
+  return { other: { url: kitDestination(other), isSecondary: !kit.isSecondary, statusConfigMap } };
 }
 
 function ofNode(node: NodeBackup, given: string): Configured {

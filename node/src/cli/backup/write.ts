@@ -1,9 +1,10 @@
 // `binnacle backup save`, `run` and `accept`: the commands that write a backup.
 import { createReadStream, statSync } from 'node:fs';
+import { compressedBytesOf, compressedBytesOfCluster } from '../../backup/compressed-size.ts';
 import {
+  BackupVolume,
   importSnapshot,
   readKey,
-  reserveSpace,
   run,
   save,
   statusFile,
@@ -11,6 +12,7 @@ import {
   type Manifest,
 } from '../../backup/index.ts';
 import { NO_STATUS, type StatusSink } from '../../backup/status.ts';
+import type { VolumeOptions } from '../../backup/volume.ts';
 import type { SelectedKit } from '../../kubernetes/index.ts';
 import { requirePlain, withDecompressed } from '../../recovery/offline/compressed-snapshot.ts';
 import type { Flags } from '../../terminal/flags.ts';
@@ -28,27 +30,23 @@ export async function runSave(given: string, flags: Flags): Promise<void> {
   const key = await readKey(settings);
   using destination = await openWatched(settings.url);
   const file = flags.text('snapshot-file');
-  const reserve = async (databaseBytes: number): Promise<void> => {
-    await reserveSpace(destination, {
-      prunesWhenFull: settings.prunesWhenFull,
-      verifies: settings.verifies,
-      owner: kit ?? access,
-      databaseBytes,
-      key,
-      note,
-    });
+  const options = { key, settings, note };
+  const volumeFor = (measureCompressed: VolumeOptions['measureCompressed']) =>
+    new BackupVolume(destination, { ...options, owner: kit ?? access, measureCompressed });
+  const copyCluster = (): Promise<Manifest> => {
+    const volume = volumeFor(() => compressedBytesOfCluster(access));
+    const reserve = (databaseBytes: number) => volume.reserve(databaseBytes);
+    return volume.explaining(save(access, destination, { ...options, reason: 'manual', reserve }));
   };
   const importFrom = async (path: string): Promise<Manifest> => {
-    await reserve(path === '-' ? flags.number('snapshot-bytes') : statSync(path).size);
-    return importSnapshot(requirePlain(contentOf(path)), access, destination, {
-      key,
-      settings,
-      note,
-    });
+    // Standard input can be read only once, so it needs space for its uncompressed size.
+    const volume = volumeFor(path === '-' ? undefined : () => compressedBytesOf(contentOf(path)));
+    await volume.reserve(path === '-' ? flags.number('snapshot-bytes') : statSync(path).size);
+    const snapshot = requirePlain(contentOf(path));
+    return volume.explaining(importSnapshot(snapshot, access, destination, options));
   };
   let saved: Manifest;
-  if (file === '')
-    saved = await save(access, destination, { reason: 'manual', key, settings, note, reserve });
+  if (file === '') saved = await copyCluster();
   else if (file === '-') saved = await importFrom(file);
   else saved = await withDecompressed(file, importFrom);
   printBackups(flags, [saved]);

@@ -22,6 +22,8 @@ export interface SafetySpace {
   readonly warnings: readonly string[];
   readonly marks: { readonly prunesWhenFull?: boolean };
   readonly reserve: () => Promise<unknown>;
+  /** Adds the cause to the error of a full volume. */
+  readonly explaining: (saving: Promise<Manifest>) => Promise<Manifest>;
 }
 
 export interface SafetyOptions {
@@ -67,7 +69,10 @@ export async function saveForSafety(
           minAppliedIndex: held.appliedIndex,
         }),
       );
-      const backup = await unlessAborted(saving, options.signal);
+      const backup = await unlessAborted(
+        options.space?.explaining(saving) ?? saving,
+        options.signal,
+      );
       if (held.unheld.length === 0 || (await isNewest(plan, backup))) {
         note(`the current state is saved in ${backup.name}`);
         return held;

@@ -1,6 +1,6 @@
 // Space for the safety backup, on a volume that the scheduled backups keep full.
-import { isOwnedBy } from '../../backup/index.ts';
-import { previewSpace, reserveSpace, type SpaceRequest } from '../../backup/volume.ts';
+import { compressedBytesOfCluster } from '../../backup/compressed-size.ts';
+import { BackupVolume, isOwnedBy } from '../../backup/index.ts';
 import type { InPlaceTarget, Restore } from '../request.ts';
 import type { SafetySpace } from './safety-backup.ts';
 
@@ -19,22 +19,24 @@ export async function planSafetySpace(
     (one) => isOwnedBy(one, access) && ['scheduled', 'before-restore'].includes(one.reason),
   );
   const prunesWhenFull = kit?.backup ? settings.prunesWhenFull : last?.prunesWhenFull === true;
-  const request: SpaceRequest = {
+  const volume = new BackupVolume(destination, {
     owner: access,
-    databaseBytes,
-    prunesWhenFull,
-    verifies: settings.verifies,
+    settings: { ...settings, prunesWhenFull },
     restoring: point.backup.name,
     key,
+    measureCompressed: () => compressedBytesOfCluster(access),
     note: (line) => operator.note(line),
-  };
-  const deleted = await previewSpace(destination, request, !isPlanOnly);
+  });
+  const { deleted, problem } = await volume.preview(databaseBytes, !isPlanOnly);
+  const warnings = deleted.map(
+    ({ name, reason }) =>
+      `the backup volume is full, so backup ${name} (${reason}) is deleted to make space for the safety backup`,
+  );
+  if (problem !== undefined) warnings.push(`the safety backup is likely to fail: ${problem}`);
   return {
-    warnings: deleted.map(
-      ({ name, reason }) =>
-        `the backup volume is full, so backup ${name} (${reason}) is deleted to make space for the safety backup`,
-    ),
+    warnings,
     marks: prunesWhenFull ? { prunesWhenFull } : {},
-    reserve: () => reserveSpace(destination, request),
+    reserve: () => volume.reserve(databaseBytes),
+    explaining: (saving) => volume.explaining(saving),
   };
 }
