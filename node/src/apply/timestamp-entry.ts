@@ -47,6 +47,17 @@ export interface Timestamp {
   readonly progress: ArchiveProgress;
 }
 
+/**
+ * Whether a timestamp was written early in the hold time. A running leader then writes another one
+ * before the hold time expires.
+ */
+export function hasLiveArchiver(
+  timeMs: number,
+  { reportedMs, holdMs }: Pick<ArchiveProgress, 'reportedMs' | 'holdMs'>,
+): boolean {
+  return holdMs > 0 && timeMs - reportedMs < holdMs / 2;
+}
+
 /** The request to propose, and the user name to propose it under. */
 export function timestampRequest({ id, ...fields }: Timestamp): {
   request: Partial<InternalRaftRequest>;

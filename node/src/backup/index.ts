@@ -12,7 +12,7 @@ export { keyIdsOf, readKeyFile, type SealingKey } from './encryption.ts';
 export { BackupError, isBackupError, unlessImmutable } from './errors.ts';
 export { heldBy, startedAtMs, type Manifest } from './manifest.ts';
 export { isOwnedBy, ownedBy, ownerText, type Owner } from './owner.ts';
-export { coverageOf, keyUsage, type Coverage } from './archive/coverage.ts';
+export { clockWarnings, coverageOf, keyUsage, type Coverage } from './archive/coverage.ts';
 export {
   highestRevision,
   recoverableRanges,

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { loadArchive } from '../../../node/src/backup/archive/catalog.ts';
 import { latestTimeline } from '../../../node/src/backup/archive/history.ts';
 import { acceptNewCluster } from '../../../node/src/backup/replaced.ts';
-import { prune } from '../../../node/src/backup/index.ts';
+import { coverageOf, prune } from '../../../node/src/backup/index.ts';
 import { present, utf8FromText } from '../../../node/src/base/index.ts';
 import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
 import { Checks } from '../checks/checks.ts';
@@ -193,6 +193,45 @@ story('after the hold time the log is released, and a new base backup closes the
   await s.wait(10_000);
   expect((await s.timelines()).map(({ reason }) => reason)).toEqual(['first', 'gap']);
   await s.expectRestorable();
+});
+
+story(
+  'a stop that outlasts the hold time leaves no gap, even if writes precede the archiver',
+  async () => {
+    const s = await Story.archived({ holdMs: MINUTE_MS });
+    s.archiving.hosts[0]?.kill();
+    await s.put(1);
+    s.host.kill('process');
+    await s.wait(10 * MINUTE_MS);
+    await s.boot();
+    await s.put(3, { pauseMs: 5_000 });
+    s.archiving.hosts[0]?.start();
+    await s.wait(10_000);
+    expect(coverageOf(await s.timelines())).toMatchObject([{ state: 'recoverable' }]);
+    await s.expectRestorable();
+  },
+);
+
+story('a clock that went back hides neither the lag nor a stopped archiver', async () => {
+  const s = await Story.archived({ holdMs: 20 * MINUTE_MS });
+  s.archiving.hosts[0]?.kill();
+  s.host.clock.jump(-600 * MINUTE_MS);
+  await s.put(1);
+  const before = s.member.state.appliedIndex;
+  await s.wait(8 * MINUTE_MS);
+  expect(s.status?.lagMs).toBeGreaterThan(7 * MINUTE_MS);
+  expect(s.host.clock.wallMs() - s.status!.reportedMs).toBeGreaterThan(7 * MINUTE_MS);
+  expect(s.member.state.appliedIndex - before).toBeLessThan(5);
+});
+
+story('a clock that jumps beyond the hold time extends it only once', async () => {
+  const s = await Story.archived({ holdMs: MINUTE_MS });
+  s.archiving.hosts[0]?.kill();
+  for (const isExpired of [false, true]) {
+    s.host.clock.jump(60 * MINUTE_MS);
+    await s.wait(5_000);
+    expect(s.status?.isExpired).toBe(isExpired);
+  }
 });
 
 story('a forced new cluster that reuses archived indexes gets a new timeline', async () => {

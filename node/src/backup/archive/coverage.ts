@@ -1,5 +1,6 @@
 // Summaries of a destination for `backup list`.
 import type { ArchiveCatalog } from './catalog.ts';
+import { ORDINARY_SKEW_MS } from './clock-jumps.ts';
 import { historiesOf } from './history.ts';
 import type { Point } from './names.ts';
 import type { TimelineReason } from './base-link.ts';
@@ -15,7 +16,12 @@ export type Coverage = {
   readonly to: string;
 } & (
   | { readonly state: 'recoverable'; readonly fromRevision: number; readonly toRevision: number }
-  | { readonly state: 'gap' | 'unchecked'; readonly reason: string }
+  | {
+      readonly state: 'gap' | 'unchecked';
+      readonly reason: string;
+      /** The period between two timelines that every restore or recovery leaves. */
+      readonly isExpected?: true;
+    }
 );
 
 const GAP_REASONS: Readonly<Record<TimelineReason, string>> = {
@@ -55,7 +61,8 @@ function addTimeline(spans: Coverage[], timeline: Timeline): void {
   const beforeMs = Date.parse(spans.at(-1)?.to ?? '');
   if (beforeMs <= last.timeMs) {
     const reason = GAP_REASONS[timeline.reason];
-    spans.push({ ...spanOf(timeline, beforeMs, last.timeMs), state: 'gap', reason });
+    const expected = timeline.reason === 'diverged' && ({ isExpected: true } as const);
+    spans.push({ ...spanOf(timeline, beforeMs, last.timeMs), state: 'gap', reason, ...expected });
   }
   const ranges = recoverableRanges([timeline]);
   for (const range of ranges) {
@@ -90,6 +97,20 @@ function withoutPauses({ timeline, from, to, firstRevision }: RecoverableRange):
   }
   addUntil(to.timeMs, to.revision);
   return spans;
+}
+
+/** The steps back of the leader's clock that a listing shows, one warning for each timeline. */
+export function clockWarnings(timelines: readonly Timeline[]): string[] {
+  return timelines.flatMap(({ id, segments }) => {
+    const affected = segments.filter(({ first, last, minTimeMs, maxTimeMs }, i) => {
+      const before = segments[i - 1]?.last;
+      const firstMs = before?.id === first.id ? before.timeMs : minTimeMs;
+      return Math.max(firstMs - minTimeMs, maxTimeMs - last.timeMs) > ORDINARY_SKEW_MS;
+    });
+    if (affected.length === 0) return [];
+    const revisions = `${affected[0]!.first.revision} and ${affected.at(-1)!.last.revision}`;
+    return `the leader's clock went back between revisions ${revisions} of timeline ${id}, so times near them are uncertain. Revisions are not affected`;
+  });
 }
 
 export interface KeyUse {

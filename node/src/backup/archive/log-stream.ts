@@ -121,15 +121,18 @@ export class LogStream {
   }
 
   private pausesIn(entries: readonly Entry[]): Pause[] {
-    return new Intervals().add(entries).flatMap(({ point, next, wasOff, isUntimed }) => {
-      const fromMs = point.timeMs;
-      const toMs = next.timeMs;
-      const isPause = isUntimed && toMs - fromMs > (wasOff ? 0 : LONGEST_ELECTION_MS);
-      const revisions = { fromRevision: point.revision, toRevision: next.revision };
-      return isPause
-        ? [{ timeline: this.timeline, index: next.index, fromMs, toMs, ...revisions }]
-        : [];
-    });
+    return new Intervals()
+      .add(entries)
+      .flatMap(({ point, next, wasOff, isUntimed, wasStopped }) => {
+        const fromMs = point.timeMs;
+        const toMs = next.timeMs;
+        const isPause =
+          isUntimed && !wasStopped && toMs - fromMs > (wasOff ? 0 : LONGEST_ELECTION_MS);
+        const revisions = { fromRevision: point.revision, toRevision: next.revision };
+        return isPause
+          ? [{ timeline: this.timeline, index: next.index, fromMs, toMs, ...revisions }]
+          : [];
+      });
   }
 }
 

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { VERIFIED, manifestAt } from '../../backup/testing/manifests.ts';
 import { stateRows } from '../restore/point-text.ts';
-import { printBackups } from './list.ts';
+import { coverageText, printBackups } from './list.ts';
 
 // Writes continued between the member's status and the start of the snapshot.
 const verified = manifestAt('2026-01-02T00:00:00Z', {
@@ -27,6 +27,12 @@ test('the list shows which backups are compressed, if any is', () => {
   const column = rows.map((row) => row.slice(header.indexOf('compressed')).split(' ')[0]);
   expect(column).toEqual(['zstd', 'no']);
   expect(printed('simple')).not.toContain('compressed');
+});
+
+test('the period that a restore leaves is not shown as a GAP', () => {
+  const gap = { timeline: '', cluster: '', from: '', to: '', state: 'gap', reason: 'why' } as const;
+  expect(coverageText(gap)).toBe('GAP: why');
+  expect(coverageText({ ...gap, isExpected: true })).toBe('between timelines: why');
 });
 
 test('the JSON output has the manifests unchanged', () => {

@@ -1,6 +1,7 @@
 // `binnacle backup list`: backups, the recoverable ranges of the archive, and the encryption keys
 // that both need.
 import {
+  clockWarnings,
   concurrentHistories,
   coverageOf,
   heldBy,
@@ -51,6 +52,7 @@ export async function printCatalog(
   for (const { name } of catalog.orphans)
     note(`${name}: ignored, because the upload has no manifest`);
   for (const { object, reason } of catalog.unreadable) note(`${object}: ${reason}`);
+  for (const warning of clockWarnings(timelines)) note(`warning: ${warning}`);
   for (const own of Map.groupBy(timelines, ({ cluster }) => ownerText(cluster)).values()) {
     const concurrent = own
       .filter((one) => concurrentHistories(own, one).length > 0)
@@ -71,10 +73,15 @@ function rangeRows(coverage: readonly Coverage[]): Rows {
       span.from,
       span.to,
       span.state === 'recoverable' ? `${span.fromRevision}-${span.toRevision}` : '-',
-      span.state === 'recoverable' ? span.state : `${span.state.toUpperCase()}: ${span.reason}`,
+      coverageText(span),
     ]),
     json: coverage,
   };
+}
+
+export function coverageText(span: Coverage): string {
+  if (span.state === 'recoverable') return span.state;
+  return `${span.isExpected ? 'between timelines' : span.state.toUpperCase()}: ${span.reason}`;
 }
 
 /** Listing does not need the keys. */

@@ -3,6 +3,7 @@
 // lags. Until an archiver reports, nothing runs and nothing is written.
 import {
   IDLE_TIMESTAMP_MS,
+  hasLiveArchiver,
   timestampOf,
   timestampRequest,
   type ArchiveProgress,
@@ -20,6 +21,12 @@ import { LogSource } from './log-source.ts';
 const TIMESTAMP_INTERVAL_MS = 100;
 /** After the hold time has expired, the lag is still reported for this long. */
 const EXPIRED_REPORTING_MS = 24 * 3_600_000;
+/** How long archiving stays on after a stop or a clock jump has used up the hold time. */
+const GRACE_MS = 10 * 60_000;
+/** A report that is dated further in the future shows that the clock went back. */
+const TOLERATED_SKEW_MS = 60_000;
+/** Without a report, an idle timestamp is written this much later than it is due. */
+const IDLE_MARGIN = 1.1;
 
 type Report = Omit<ArchiveProgress, 'writtenIndex' | 'pendingSinceMs'>;
 
@@ -43,6 +50,7 @@ export class Archiving {
   private unstampedSinceMs = 0;
   /** The archiver's latest report to this member as the leader. */
   private report: Report | undefined;
+  private graceUntilMs: number | undefined;
   private error = '';
   private isProposing = false;
   private isRunning = false;
@@ -106,6 +114,7 @@ export class Archiving {
     const { timeline, archivedIndex, archivedMs } = position;
     const { holdMs } = request;
     this.report = { timeline, archivedIndex, archivedMs, holdMs, reportedMs: this.nowMs() };
+    this.graceUntilMs = undefined;
     this.error = request.error;
     this.schedule();
     if (!request.wantsTimestamp && holdMs > 0) return undefined;
@@ -130,6 +139,7 @@ export class Archiving {
     if (entry.index - 1 !== this.last?.entry.index) this.writeBeforeLast = entry.index - 1;
     this.last = { ...timestamp, entry };
     this.unstampedSinceMs = 0;
+    this.graceUntilMs = undefined;
     this.schedule();
   }
 
@@ -147,12 +157,15 @@ export class Archiving {
     const before = this.last?.progress;
     const report = this.report ?? before;
     if (report === undefined) return undefined;
-    const { timeline, archivedIndex, archivedMs, reportedMs, holdMs } = report;
+    const { timeline, archivedIndex, archivedMs, reportedMs } = report;
+    const holdMs = this.holdMsAt(nowMs, report);
     let writtenIndex = before?.writtenIndex ?? 0;
     let pendingSinceMs = 0;
     if (archivedMs === 0 || archivedIndex < writtenIndex) {
       const earlierMs = before?.holdMs === 0 ? 0 : (before?.pendingSinceMs ?? 0);
-      pendingSinceMs = Math.min(Math.max(earlierMs || nowMs, archivedMs), nowMs);
+      // Only progress shortens the lag. An archived time in the future would otherwise hide it.
+      const reachedMs = archivedMs === before?.archivedMs ? 0 : archivedMs;
+      pendingSinceMs = Math.min(Math.max(earlierMs || nowMs, reachedMs), nowMs);
     }
     if (this.hasWrites) {
       writtenIndex = this.member.state.appliedIndex + 1;
@@ -169,6 +182,21 @@ export class Archiving {
     };
   }
 
+  /**
+   * If the log ends early in a hold time that has expired, the cluster was stopped or the clock
+   * jumped. The archiver has then had no chance to report, so the hold time is extended once.
+   */
+  private holdMsAt(nowMs: number, report: Report): number {
+    const { last } = this;
+    const { reportedMs, holdMs } = report;
+    if (last === undefined || holdMs === 0 || nowMs <= reportedMs + holdMs) return holdMs;
+    // The entry has the extension, if this leader has granted one since the report.
+    if (!hasLiveArchiver(last.timeMs, report))
+      return last.progress.reportedMs === reportedMs ? last.progress.holdMs : holdMs;
+    this.graceUntilMs ??= nowMs + Math.min(holdMs, GRACE_MS);
+    return this.graceUntilMs - reportedMs;
+  }
+
   private schedule(): void {
     if (!this.isRunning || this.timer !== undefined || this.status() === undefined) return;
     this.timer = this.member.world.clock.after(TIMESTAMP_INTERVAL_MS, () => {
@@ -179,11 +207,18 @@ export class Archiving {
   }
 
   private tick(): void {
-    if (this.hasWrites) this.unstampedSinceMs ||= this.nowMs();
+    const nowMs = this.nowMs();
+    if (this.hasWrites) this.unstampedSinceMs = Math.min(this.unstampedSinceMs || nowMs, nowMs);
     if (!this.member.isLeader) {
       this.report = undefined;
       this.error = '';
-    } else if (!this.isProposing && this.isTimestampDue()) {
+      return;
+    }
+    // A stopped archiver would otherwise go unnoticed until the clock has caught up.
+    const report = this.report ?? this.last?.progress;
+    if (report !== undefined && report.reportedMs > nowMs + TOLERATED_SKEW_MS)
+      this.report = { ...report, reportedMs: nowMs };
+    if (!this.isProposing && this.isTimestampDue()) {
       this.isProposing = true;
       // After a failure the next tick, or the next leader, writes one.
       const done = (): void => void (this.isProposing = false);
@@ -201,7 +236,10 @@ export class Archiving {
       status.archivedIndex !== progress.archivedIndex ||
       status.archivedMs !== progress.archivedMs;
     const idleMs = Math.min(IDLE_TIMESTAMP_MS, status.holdMs / 2);
-    return hasProgressed || Math.abs(status.reportedMs - timeMs) >= idleMs;
+    const hasReported = status.reportedMs !== progress.reportedMs;
+    // An idle timestamp follows a report if there is one, so that followers learn of that report.
+    if (hasReported && Math.abs(status.reportedMs - timeMs) >= idleMs) return true;
+    return hasProgressed || Math.abs(this.nowMs() - timeMs) >= idleMs * IDLE_MARGIN;
   }
 
   private async propose(): Promise<void> {
