@@ -5,6 +5,7 @@ import {
   type Listing,
   type StoredObject,
 } from './destinations/destination.ts';
+import { correctedDates, redated } from './dates.ts';
 import { BackupError } from './errors.ts';
 import { backupOf, manifestObject, startedAtMs, type Manifest } from './manifest.ts';
 import { loadManifest } from './manifest-store.ts';
@@ -35,6 +36,10 @@ export interface Catalog {
   readonly orphans: readonly StoredObject[];
   /** Why a backup's data cannot be what its manifest describes, by the backup's name. */
   readonly incomplete: ReadonlyMap<string, string>;
+  /** When backups were really saved, by name, if a wrong clock has dated them. See dates.ts. */
+  readonly correctedDatesMs?: ReadonlyMap<string, number>;
+  /** The upload time of each object, by the destination's clock. */
+  readonly storedAtMs?: ReadonlyMap<string, number>;
   /** Manifests that cannot be read, with the reason. */
   readonly unreadable: readonly { readonly object: string; readonly reason: string }[];
 }
@@ -85,11 +90,15 @@ export async function catalogOf(
       else if (read !== undefined) backups.push(read);
     }
   }
-  backups.sort(byAge);
+  const storedAtMs = new Map(objects.map(({ name, modifiedAtMs }) => [name, modifiedAtMs]));
+  const correctedDatesMs = correctedDates(backups, storedAtMs);
+  const sortKeyOf = ({ name }: Manifest): number => correctedDatesMs.get(name) ?? startedAtMs(name);
+  backups.sort((a, b) => sortKeyOf(b) - sortKeyOf(a) || (a.name < b.name ? 1 : -1));
   const orphans = ours
     .filter(({ isManifest, name }) => !isManifest && !names.has(name))
     .map(({ object }) => object);
-  return { backups, orphans, incomplete: incompleteAmong(backups, objects), unreadable };
+  const incomplete = incompleteAmong(backups, objects);
+  return { backups, orphans, incomplete, unreadable, correctedDatesMs, storedAtMs };
 }
 
 function incompleteAmong(
@@ -105,11 +114,6 @@ function incompleteAmong(
       incomplete.set(name, `${data.object} has ${bytes} bytes instead of ${data.bytes}`);
   }
   return incomplete;
-}
-
-/** Newest first. Backup names start with a timestamp. */
-function byAge(a: Manifest, b: Manifest): number {
-  return a.name < b.name ? 1 : -1;
 }
 
 /**
@@ -158,7 +162,9 @@ export function choose(
     throw new BackupError('NotFound', `backup ${name} not found at ${destination}`);
   }
   const backups = backupsToChooseFrom(catalog.backups, owner, destination);
-  const fitting = backups.filter((backup) => backup.failed === null && fits(backup, choice));
+  const fitting = backups.filter(
+    (backup) => backup.failed === null && fits(redated(catalog, backup), choice),
+  );
   const usable = fitting.filter(({ verified }) => allowUnverified || verified !== null);
   const found = newestIn(usable, now);
   const isLater = laterThan(found, backups, choice);

@@ -14,6 +14,9 @@ import {
   type Destination,
   type Owner,
 } from '../backup/index.ts';
+import { dateMsOf } from '../backup/dates.ts';
+
+const TOLERATED_SKEW_MS = 10 * 60_000;
 
 export interface BootstrapClaim {
   readonly owner: Owner;
@@ -40,14 +43,18 @@ export async function claimBootstrap(
     await destination.prepare();
     const [stored = marker, ...copies] = (await listMarkers(destination)).get(marker) ?? [];
     const appliedAt = await readMarker(destination, stored);
-    const { backups, unreadable } = await loadCatalog(destination);
+    const catalog = await loadCatalog(destination);
+    const { backups, unreadable } = catalog;
     const newest = backups.find((backup) => isOwnedBy(backup, owner) && backup.failed === null);
     // A backup whose manifest is unreadable may be the cluster's own. The restore then reports it.
     const savedMs = [
-      Date.parse(newest?.savedAt ?? ''),
+      newest === undefined ? NaN : dateMsOf(catalog, newest),
       ...unreadable.map(({ object }) => startedAtMs(object)),
     ];
-    if (appliedAt !== undefined && savedMs.some((ms) => ms > Date.parse(appliedAt)))
+    const appliedMs = Date.parse(appliedAt ?? '');
+    // A marker from a clock that was ahead would make every later backup look older than it.
+    const isMisdated = appliedMs > now.getTime() + TOLERATED_SKEW_MS && newest !== undefined;
+    if (isMisdated || savedMs.some((ms) => ms > appliedMs))
       return `bootstrap.from was already applied at ${appliedAt}, and the cluster has been backed up since: restoring its own latest state instead. To apply bootstrap.from again, delete ${copies.length > 0 ? `${marker}*` : stored} at ${destination.label}`;
     if (appliedAt === undefined && isClone && newest && newest.renewedMarkers !== true)
       return `the cluster has a backup of its own (${newest.name}), and the marker that shows whether bootstrap.from was applied before may have expired: restoring its own latest state instead. To apply bootstrap.from, take a backup of the restored cluster, and bootstrap it again`;

@@ -2,6 +2,7 @@
 // of them.
 import { expect, test } from 'vitest';
 import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
+import { CLOCK_STEPS, checkWindow } from './months/clocks.ts';
 import { checkListedPoints, checkSilentChoices, checkStatus } from './months/invariants.ts';
 import { DAY_MS, Site } from './months/site.ts';
 import { STEPS, passDays } from './months/steps.ts';
@@ -45,5 +46,35 @@ test.each(SEEDS)(
       throw error;
     }
     expect(site.eras).toHaveLength(3);
+  },
+);
+
+/** These leave the whole window restorable. */
+const HARMLESS_STEPS = ['a base backup is taken now', 'the key is rotated'];
+
+test.each(SEEDS)(
+  'a wrong clock causes no wrong restore and no deletion, and pruning continues, with seed %i',
+  async (seed) => {
+    const site = new Site(seed);
+    const { random, nowMs: startMs } = site;
+    site.promote(await site.startCluster());
+    const steps = Object.entries({ ...STEPS, ...CLOCK_STEPS }).filter(
+      ([title]) => title in CLOCK_STEPS || HARMLESS_STEPS.includes(title),
+    );
+    try {
+      while (site.nowMs - startMs < 90 * DAY_MS) {
+        await passDays(site);
+        const [title, run] = random.pick(steps);
+        site.note(`== ${title}`);
+        await run(site);
+        await site.write(3);
+        await site.wait(10_000);
+        await checkStatus(site);
+        await checkWindow(site);
+      }
+    } catch (error) {
+      console.error(site.journal.slice(-200).join('\n'));
+      throw error;
+    }
   },
 );

@@ -30,6 +30,8 @@ const REQUEST_COST = 25;
 const DEFAULT_BUDGET = 15_000;
 /** The most segments to list in a part of the log that the caller does not need. */
 const SEGMENT_LIMIT = 20_000;
+/** The log this close to a requested time is listed too, to find clock jumps in it. */
+const NEARBY_MS = 2 * 3_600_000;
 
 export interface ArchiveCatalog extends Catalog {
   /** The timelines of all clusters at the destination, oldest first. */
@@ -163,6 +165,14 @@ export class TimelineLoader {
     if (revision !== undefined)
       return base.content.revision <= revision && revision <= (next?.newestRevision ?? Infinity);
     const times = [base.archive.end.timeMs, next?.archive.end.timeMs ?? Infinity];
-    return Math.min(...times) <= untilMs && sinceMs <= Math.max(...times);
+    // A clock that jumped in this part of the log also showed times outside of it.
+    const jumpMs = next === undefined ? 0 : Math.abs(offsetMsOf(next) - offsetMsOf(base));
+    const marginMs = jumpMs + NEARBY_MS;
+    return Math.min(...times) - marginMs <= untilMs && sinceMs <= Math.max(...times) + marginMs;
   }
+}
+
+/** The leader's clock minus the archiver's, plus the duration of the backup. */
+function offsetMsOf({ archive, savedAt }: BaseBackup): number {
+  return archive.end.timeMs - Date.parse(savedAt);
 }

@@ -40,7 +40,7 @@ function continues(later: Timeline, earlier: Timeline): boolean {
   if (cluster.id !== earlier.cluster.id) return false;
   // Cluster IDs are reused, so a timeline that kept growing belongs to another cluster.
   const hasEnded =
-    endsBefore([earlier], [later]) || earlier.end.timeMs - start.timeMs < SAME_START_MS;
+    endsBefore([earlier], [later], []) || earlier.end.timeMs - start.timeMs < SAME_START_MS;
   if (previous === earlier.id) return hasEnded && reason === 'gap';
   const isTogether = Math.abs(start.timeMs - earlier.start.timeMs) < SAME_START_MS;
   return hasEnded && isTogether && previous === earlier.previous && reason === earlier.reason;
@@ -60,17 +60,34 @@ export function concurrentHistories(timelines: readonly Timeline[], timeline: Ti
     (other) =>
       other[0] !== own[0] &&
       !other.every(isEmpty) &&
-      !endsBefore(other, own) &&
-      !endsBefore(own, other),
+      !endsBefore(other, own, timelines) &&
+      !endsBefore(own, other, timelines),
   );
 }
 
-function endsBefore(a: History, b: History): boolean {
-  const [{ start, previous, previousEndIndex }] = b;
+/** Whether `earlier` has not grown since `later` began. No clock is involved. */
+export function followsDirectly(later: Timeline, earlier: Timeline): boolean {
+  return later.previous === earlier.id && earlier.end.index <= (later.previousEndIndex ?? -1);
+}
+
+/** The leaders' clocks decide only if the links between the timelines do not. */
+function endsBefore(a: History, b: History, timelines: readonly Timeline[]): boolean {
+  const [first] = b;
   const last = a.at(-1)!;
-  // Comparing indexes works even if the two leaders' clocks differ.
-  if (previous === last.id && last.end.index <= (previousEndIndex ?? -1)) return true;
-  return endMsOf(a) <= start.timeMs;
+  if (followsDirectly(first, last)) return true;
+  if (first.previous === last.id && isUploadedAfter(last, first)) return false;
+  if (endMsOf(a) <= first.start.timeMs) return true;
+  const between = timelines.find(
+    (one) => followsDirectly(first, one) && compareTimelines(one.id, first.id) < 0,
+  );
+  return between !== undefined && endsBefore(a, [between], timelines);
+}
+
+/** Whether log was added to `earlier` well after `later` began, by the destination's clock. */
+function isUploadedAfter(earlier: Timeline, later: Timeline): boolean {
+  const endMs = earlier.segments.at(-1)?.modifiedAtMs ?? -Infinity;
+  const startMs = later.segments[0]?.modifiedAtMs ?? Infinity;
+  return later.previousEndIndex !== undefined && endMs - startMs >= SAME_START_MS;
 }
 
 function endMsOf(history: History): number {

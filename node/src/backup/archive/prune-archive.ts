@@ -1,6 +1,7 @@
 // Deletes what has left the recovery window, and what merges and failed base backups left behind.
 // Locked objects wait for a later run.
 import { objectsBetween, type Destination } from '../destinations/destination.ts';
+import { dateMsOf } from '../dates.ts';
 import { unlessImmutable } from '../errors.ts';
 import { objectsOf } from '../manifest.ts';
 import { removeBackup } from '../manifest-store.ts';
@@ -41,10 +42,10 @@ export async function pruneArchive(
   const timelines = ownTimelines(catalog, context);
   const current = timelines.find((timeline) => timeline.id === id);
   if (current === undefined || baseFor(current, tail.index) === undefined) return false;
-  const { backups } = catalog;
+  const { backups, storedAtMs } = catalog;
   const nowMs = clock.wallMs();
   let count = 0;
-  for (const expiry of expiriesOf({ timelines, backups, current, nowMs, ...settings }))
+  for (const expiry of expiriesOf({ timelines, backups, storedAtMs, current, nowMs, ...settings }))
     count += await expire(destination, expiry);
   if (count > 0) note(`deleted ${count} objects that are no longer needed`);
   for (const timeline of timelines)
@@ -59,7 +60,7 @@ export async function pruneArchive(
       isUnlinked &&
       backup.cluster.id === current.cluster.id &&
       isOwnedBy(backup, context.owner) &&
-      Date.parse(backup.savedAt) < cutoffMs
+      dateMsOf(catalog, backup) < cutoffMs
     )
       await removeBackup(destination, backup);
   }

@@ -50,6 +50,8 @@ export class TimelineWriter {
   private problem = '';
   private unmerged: Segment[];
   private readonly obsolete: { readonly object: string; readonly dueMs: number }[] = [];
+  /** When this writer first saw `base`, on the monotonic clock. */
+  private baseSeen = { name: '', atMs: 0 };
   private pruneDueMs = -Infinity;
   private checkDueMs = -Infinity;
   private uploadsSinceProbe = 0;
@@ -157,9 +159,12 @@ export class TimelineWriter {
     const { baseEntries, baseIntervalMs } = this.context.settings;
     const { end } = this.base.archive;
     const { tail } = this.stream;
-    return (
-      tail.index - end.index >= baseEntries || Math.abs(tail.timeMs - end.timeMs) >= baseIntervalMs
-    );
+    const nowMs = this.context.clock.monotonicMs();
+    if (this.baseSeen.name !== this.base.name)
+      this.baseSeen = { name: this.base.name, atMs: nowMs };
+    // The leader's clock alone would postpone the backup if it went back.
+    const ageMs = Math.max(Math.abs(tail.timeMs - end.timeMs), nowMs - this.baseSeen.atMs);
+    return tail.index - end.index >= baseEntries || ageMs >= baseIntervalMs;
   }
 
   private async check(base: BaseBackup): Promise<void> {

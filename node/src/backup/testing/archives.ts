@@ -22,6 +22,7 @@ export class TestLog {
   /** `put` advances it. Set it after any other request that changes keys. */
   revision: number;
   lastIndex: number;
+  term = 2;
 
   constructor(lastIndex = 0, revision = 1) {
     this.lastIndex = lastIndex;
@@ -31,7 +32,7 @@ export class TestLog {
   append(request: Partial<InternalRaftRequest>, username = ''): Entry {
     const header = RequestHeader.create({ id: ++lastId, username });
     const data = encode(InternalRaftRequest, InternalRaftRequest.create({ header, ...request }));
-    const entry = Entry.create({ index: ++this.lastIndex, term: 2, data });
+    const entry = Entry.create({ index: ++this.lastIndex, term: this.term, data });
     this.entries.push(entry);
     return entry;
   }

@@ -74,8 +74,11 @@ export async function printChanges(
     );
   }
   const output = new ChangeOutput(formatOf(flags));
-  for (const range of ranges) await listChanges(source, range, query, (some) => output.add(some));
+  const warnings: string[] = [];
+  for (const range of ranges)
+    warnings.push(...(await listChanges(source, range, query, (some) => output.add(some))));
   output.end(flags);
+  for (const warning of warnings) note(`warning: ${warning}`);
   for (const { object, reason } of catalog.unreadable) note(`${object}: ${reason}`);
   for (const line of blindSpots(coverageOf(timelines), query)) note(line);
 }

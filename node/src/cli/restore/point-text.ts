@@ -44,7 +44,8 @@ export function pointName({ backup, log, revision }: RestorePoint, state?: Resto
 
 export function selectionFlags({ backup, log }: RestorePoint): string[] {
   if (log === undefined) return [`--name=${backup.name}`];
-  const { timeline, end, revision } = log;
+  const { timeline, end, isTimeAmbiguous } = log;
+  const revision = isTimeAmbiguous ? end.revision : log.revision;
   const at = revision === undefined ? `--time=${timeText(end.timeMs)}` : `--revision=${revision}`;
   return [`--timeline=${timeline.id}`, at];
 }

@@ -22,14 +22,14 @@ let own: string;
 beforeEach(() => void (own = mkdtempSync(join(tmpdir(), 'binnacle-bootstrap-'))));
 afterEach(() => rmSync(own, { recursive: true }));
 
-function source(from: Partial<BootstrapSettings['from']>) {
+function source(from: Partial<BootstrapSettings['from']>, now = NOON) {
   const latest = { name: '', time: '', revision: 0, timeline: '', allowUnverified: false };
   const settings = {
     from: { url: own, keyFile: '', cluster: 'shop', ...latest, ...from },
     owner: { name: 'shop' },
     own: { url: own, keyFile: 'own.key' },
   };
-  return bootstrapSource(settings, NOON);
+  return bootstrapSource(settings, now);
 }
 
 function backUp(savedAt: string, cluster = 'shop', renewedMarkers = true): void {
@@ -58,6 +58,15 @@ test.each([
   const { flags, override } = await source(from);
   expect(flags).toEqual(ownLatest());
   expect(override).toMatch(/already applied at 2026-11-21T12:00:00.000Z.*delete bootstrap-/);
+});
+
+test('a marker from a clock that was ahead does not make the setting apply again', async () => {
+  await source({ revision: 7 }, new Date('2027-11-21T12:00:00Z'));
+  expect(
+    (await source({ revision: 7 }, new Date('2027-11-21T11:00:00Z'))).override,
+  ).toBeUndefined();
+  backUp('2026-11-21T11:00:00Z');
+  expect((await source({ revision: 7 })).flags).toEqual(ownLatest());
 });
 
 test('a changed setting applies although an earlier one was used', async () => {

@@ -1,55 +1,16 @@
 // Turns a name, a time, a revision or "the latest" into a backup and the part of the archived log
 // to apply to it.
-import { durationText } from '../../base/index.ts';
 import type { ArchiveCatalog, Scope } from '../../backup/archive/catalog.ts';
-import {
-  compareTimelines,
-  historyOf,
-  historyText,
-  latestTimeline,
-  concurrentHistories,
-  wasLiveAt,
-} from '../../backup/archive/history.ts';
-import type { Point } from '../../backup/archive/names.ts';
-import { LONGEST_IDLE_MS } from '../../backup/archive/pauses.ts';
-import { baseFor, gapReason, withKeys, type Timeline } from '../../backup/archive/timeline.ts';
-import { choose, skippedBackups, type Choice } from '../../backup/catalog.ts';
+import { selectTimelines, type ArchiveSource } from '../../backup/archive/ranges.ts';
+import { baseFor, withKeys, type Timeline } from '../../backup/archive/timeline.ts';
+import { choose } from '../../backup/catalog.ts';
 import { keyIdsOf } from '../../backup/encryption.ts';
-import { BackupError, isBackupError } from '../../backup/errors.ts';
-import { backupOf, startedAtMs, type Manifest } from '../../backup/manifest.ts';
-import { findRevision } from './find-revision.ts';
-import { findTime } from './find-time.ts';
-import {
-  baseAmong,
-  brokenTimeline,
-  rangeText,
-  recoverableRanges,
-  selectTimelines,
-  timeText,
-  type ArchiveSource,
-  type RecoverableRange,
-} from '../../backup/archive/ranges.ts';
+import { isBackupError } from '../../backup/errors.ts';
+import { isSelectedByTime } from './find-time.ts';
+import type { PointChoice, RestorePoint } from './point.ts';
+import { Search, plainPoint } from './search.ts';
 
-export interface PointChoice extends Choice {
-  readonly timeline?: string | undefined;
-}
-
-export interface LogTarget {
-  readonly timeline: Timeline;
-  /** Replay ends at this timestamp entry, or before the revision after `revision`. */
-  readonly end: Point;
-  readonly revision: number | undefined;
-}
-
-export interface RestorePoint {
-  readonly backup: Manifest;
-  /** Undefined when the backup is restored as it is. */
-  readonly log: LogTarget | undefined;
-  /** The restored data has at least this revision. */
-  readonly revision: number;
-  /** For the plan. */
-  readonly warnings: readonly string[];
-}
+export type { PointChoice, RestorePoint };
 
 /** What a catalog must have listed for this choice. */
 export function scopeOf({ time, revision }: PointChoice): Scope {
@@ -61,6 +22,18 @@ export function scopeOf({ time, revision }: PointChoice): Scope {
  * @throws BackupError NotFound, Refused, Damaged, Key, Destination
  */
 export async function findRestorePoint(
+  source: ArchiveSource,
+  catalog: ArchiveCatalog,
+  choice: PointChoice,
+): Promise<RestorePoint> {
+  const point = await findReadablePoint(source, catalog, choice);
+  const { log } = point;
+  if (log === undefined || log.revision !== undefined) return point;
+  const isTimeAmbiguous = !(await isSelectedByTime(source, log.timeline, log.end));
+  return isTimeAmbiguous ? { ...point, log: { ...log, isTimeAmbiguous } } : point;
+}
+
+async function findReadablePoint(
   source: ArchiveSource,
   catalog: ArchiveCatalog,
   choice: PointChoice,
@@ -86,248 +59,4 @@ export async function findRestorePoint(
   const edge = await search(readable).catch(() => undefined);
   if (edge?.log === undefined) return first;
   return { ...edge, warnings: [...new Set([...(point?.warnings ?? []), ...edge.warnings])] };
-}
-
-function lastGapOf(timeline: Timeline): string {
-  const { afterIndex = 0, beforeIndex = Infinity } = timeline.holes.at(-1) ?? {};
-  return gapReason(timeline, { fromIndex: afterIndex, toIndex: beforeIndex });
-}
-
-function plainPoint(backup: Manifest, warnings: readonly string[] = []): RestorePoint {
-  return { backup, log: undefined, revision: backup.content.revision, warnings };
-}
-
-const MAX_SKIPPED = 3;
-
-class Search {
-  private readonly source: ArchiveSource;
-  private readonly catalog: ArchiveCatalog;
-  private readonly choice: PointChoice;
-  private readonly timelines: readonly Timeline[];
-  private readonly ranges: readonly RecoverableRange[];
-
-  constructor(
-    source: ArchiveSource,
-    catalog: ArchiveCatalog,
-    choice: PointChoice,
-    timelines: readonly Timeline[],
-  ) {
-    this.source = source;
-    this.catalog = catalog;
-    this.choice = choice;
-    this.timelines = timelines;
-    this.ranges = recoverableRanges(timelines);
-  }
-
-  async run(): Promise<RestorePoint> {
-    const { time, revision, timeline } = this.choice;
-    const point = await (time !== undefined
-      ? this.atTime(time.getTime())
-      : revision === undefined
-        ? this.latest()
-        : this.atRevision(revision));
-    const { name, replaces } = point.backup;
-    if (replaces === undefined) return point;
-    const problem = `backup ${name} belongs to a new cluster that did not start from the data of backup ${replaces}`;
-    if (time !== undefined || timeline !== undefined)
-      return { ...point, warnings: [...point.warnings, problem] };
-    const earlier = this.catalog.backups.find((one) => one.name === replaces);
-    // As with timelines, a cluster that was never written to is no choice.
-    if (point.revision <= 1 && revision === undefined && earlier?.verified)
-      return plainPoint(earlier, [
-        `the newer backup ${name} is of an empty cluster, and is not used`,
-      ]);
-    throw new BackupError('Refused', `cannot choose a backup: ${problem}. Select one with --name`);
-  }
-
-  private latest(): RestorePoint {
-    const timeline = latestTimeline(this.timelines);
-    const range = this.ranges.findLast((one) => one.timeline === timeline);
-    if (timeline === undefined || range === undefined) return this.withoutLog();
-    this.rejectBroken(timeline);
-    const { end } = timeline;
-    const backup = this.nearestBackup();
-    const isNewer = backup && Date.parse(backup.savedAt) > end.timeMs;
-    if (isNewer && backup.content.revision > end.revision)
-      return this.backupPoint([`the archive ends earlier, at ${timeText(end.timeMs)}`]);
-    const concurrent = concurrentHistories(this.timelines, timeline).flat();
-    const newer = this.timelines
-      .slice(this.timelines.indexOf(timeline) + 1)
-      .filter((one) => !concurrent.includes(one));
-    const damaged =
-      end.index > range.to.index
-        ? timeline
-        : newer.find(({ holes, bases }) => holes.length > 0 && bases.length > 0);
-    if (damaged !== undefined) {
-      throw new BackupError(
-        'Damaged',
-        `cannot restore the latest point of timeline ${damaged.id}: ${lastGapOf(damaged)}. The last complete point is --time=${timeText(range.to.timeMs)} (revision ${range.to.revision}); 'binnacle backup list' shows the gaps`,
-      );
-    }
-    const warnings = newer.map(({ id, ranges }) => {
-      const reason = ranges.length === 0 ? 'has no base backup' : 'is of an empty cluster';
-      return `the newer timeline ${id} ${reason}, and is not used`;
-    });
-    return this.pointAt(range, range.to, [...warnings, ...this.unreadableAfter(end.timeMs)]);
-  }
-
-  private async atTime(timeMs: number): Promise<RestorePoint> {
-    if (this.ranges.length === 0) return this.withoutLog();
-    const match = await findTime(this.source, this.timelines, this.ranges, timeMs);
-    if (match !== undefined) {
-      const { range, point, next = point } = match;
-      this.rejectConcurrentAt(timeMs, range.timeline);
-      const isInexact = match.isUntimed && timeMs > point.timeMs;
-      const warning = `no timestamps were written from ${timeText(point.timeMs)} to ${timeText(next.timeMs)}, so the changes in between are not restored, even those before the requested time. Select one of revisions ${point.revision} to ${next.revision} with --revision`;
-      return this.pointAt(range, point, isInexact ? [warning] : []);
-    }
-    this.rejectBroken();
-    const isNear = ({ to }: RecoverableRange): boolean =>
-      timeMs > to.timeMs && timeMs - to.timeMs <= LONGEST_IDLE_MS;
-    const latest = this.ranges.some(isNear) ? latestTimeline(this.timelines) : undefined;
-    const last = this.ranges.findLast(({ timeline }) => timeline === latest);
-    const isEnd = this.timelines.every(({ end }) => end.timeMs < timeMs);
-    if (last !== undefined && isEnd && isNear(last) && last.to.index === latest?.end.index) {
-      const warning = `the archive ends ${durationText(timeMs - last.to.timeMs)} before the requested time; any writes in between are not in it`;
-      return this.pointAt(last, last.to, [warning]);
-    }
-    const before = this.ranges.filter(({ to }) => to.timeMs < timeMs).length;
-    throw this.notCovered(timeText(timeMs), before);
-  }
-
-  private async atRevision(revision: number): Promise<RestorePoint> {
-    if (this.ranges.length === 0) return this.withoutLog();
-    const match = await findRevision(this.source, this.timelines, this.ranges, revision);
-    if (match === undefined) {
-      const backup = this.nearestBackup();
-      const warning = `revision ${revision} is not in the archive, but in this backup; users, roles and leases are as they were when it was saved`;
-      if (backup?.content.revision === revision && backup.newestRevision === revision)
-        return plainPoint(backup, [warning]);
-      this.rejectBroken();
-      const before = this.ranges.filter(({ to }) => to.revision < revision).length;
-      throw this.notCovered(`revision ${revision}`, before);
-    }
-    const { range, end, warnings } = match;
-    // Unlike the revision, this time still selects the same state after the archive has grown.
-    if (match.isAtEnd) return this.pointAt(range, end, warnings);
-    const bases = range.bases.filter(({ newestRevision }) => newestRevision <= revision);
-    return {
-      backup: baseAmong(bases, this.source.key) ?? range.bases[0],
-      log: { timeline: range.timeline, end, revision },
-      revision,
-      warnings: [...warnings, ...this.concurrencyWarnings(range.timeline)],
-    };
-  }
-
-  private pointAt(range: RecoverableRange, end: Point, warnings: string[]): RestorePoint {
-    // A backup may contain entries up to its `end`, whatever revision its manifest reports.
-    const bases = range.bases.filter(({ archive }) => archive.end.index <= end.index);
-    return {
-      backup: baseAmong(bases, this.source.key) ?? range.bases[0],
-      log: { timeline: range.timeline, end, revision: undefined },
-      revision: end.revision,
-      warnings: [...warnings, ...this.concurrencyWarnings(range.timeline)],
-    };
-  }
-
-  /**
-   * Also if the other cluster's archive has a gap at that time: the operator may mean that cluster.
-   */
-  private rejectConcurrentAt(timeMs: number, timeline: Timeline): void {
-    const live = concurrentHistories(this.timelines, timeline).filter((one) =>
-      wasLiveAt(one, timeMs),
-    );
-    if (live.length === 0) return;
-    const all = [historyOf(this.timelines, timeline), ...live];
-    throw new BackupError(
-      'Refused',
-      `${timeText(timeMs)} is in ${all.length} timelines: ${all.map(historyText).join(' and ')}. Select one with --timeline`,
-    );
-  }
-
-  private concurrencyWarnings(timeline: Timeline): string[] {
-    return concurrentHistories(this.timelines, timeline).map(
-      (other) =>
-        `another cluster archived under the same name at the same time: ${historyText(other)}. It is not used; select it with --timeline`,
-    );
-  }
-
-  /** There is no log to replay: backups are selected as they are without an archive. */
-  private withoutLog(): RestorePoint {
-    this.rejectBroken();
-    const unusable = this.timelines.findLast(({ all }) => all.length > 0) ?? this.timelines.at(-1);
-    const { id, holes = [], bases = [] } = unusable ?? {};
-    if (this.choice.timeline !== undefined || (holes.length > 0 && bases.length > 0)) {
-      const reason =
-        unusable && bases.length > 0 ? lastGapOf(unusable) : 'it has no usable base backup';
-      throw new BackupError(
-        'Damaged',
-        `cannot restore from timeline ${id}: ${reason}. Select a backup with --name; 'binnacle backup list' shows them`,
-      );
-    }
-    const warnings = id === undefined ? [] : [`timeline ${id} has no base backup, and is not used`];
-    return this.backupPoint(warnings);
-  }
-
-  private backupPoint(warnings: readonly string[]): RestorePoint {
-    const backup = choose(this.catalog, this.choice, this.source.destination.label);
-    const skipped = skippedBackups(this.catalog, this.choice, backup)
-      .slice(0, MAX_SKIPPED)
-      .map((text) => `the newer backup ${text}, and is not used`);
-    return plainPoint(backup, [...warnings, ...skipped]);
-  }
-
-  /** Only a warning: the archive of an idle cluster normally ends before its newest backup. */
-  private unreadableAfter(timeMs: number): string[] {
-    return this.catalog.unreadable
-      .filter(({ object }) => startedAtMs(object) > timeMs)
-      .map(
-        ({ object }) =>
-          `the newer backup ${backupOf(object)?.name} has an unreadable manifest, and is not used`,
-      );
-  }
-
-  /**
-   * An unreadable timeline may hold the requested point, unless that is the latest and `found` is
-   * newer.
-   */
-  private rejectBroken(found?: Timeline): void {
-    if (this.choice.timeline !== undefined) return;
-    const broken = this.catalog.brokenTimelines.findLast(
-      (id) => found === undefined || compareTimelines(id, found.id) > 0,
-    );
-    if (broken !== undefined) throw brokenTimeline(broken);
-  }
-
-  /** The readable backup that the same choice would select without an archive. */
-  private nearestBackup(): Manifest | undefined {
-    if (this.choice.timeline !== undefined) return undefined;
-    try {
-      const readable = { ...this.catalog, unreadable: [] };
-      return choose(readable, this.choice, this.source.destination.label);
-    } catch (error) {
-      if (isBackupError(error, 'NotFound')) return undefined;
-      throw error;
-    }
-  }
-
-  /** @param before how many ranges end before the point */
-  private notCovered(what: string, before: number): BackupError {
-    const { ranges } = this;
-    const where =
-      before === 0
-        ? 'before the first base backup of the archive'
-        : before < ranges.length
-          ? 'in a gap of the archive'
-          : 'after the last recoverable point of the archive';
-    const nearby = ranges.slice(Math.max(before - 1, 0), before + 1).map(rangeText);
-    const backup = this.nearestBackup();
-    const alternative = backup
-      ? `, or restore the last backup before it with --name=${backup.name}`
-      : '';
-    return new BackupError(
-      'NotFound',
-      `cannot restore ${what}: it is ${where}. Choose a point from ${nearby.join(' or from ')}${alternative}`,
-    );
-  }
 }

@@ -28,9 +28,10 @@ export class ModelCluster {
   readonly archiving: Archiving;
   private readonly inner: ArchivedCluster;
   private readonly world: World;
+  private readonly trueMs: () => number;
 
   /** @param world its disk has a restored database at /data/db, or none */
-  static async start(id: bigint, world: World): Promise<ModelCluster> {
+  static async start(id: bigint, world: World, trueMs: () => number): Promise<ModelCluster> {
     const inner = await ArchivedCluster.start(undefined, world, {
       onTimestamp: (entry) => cluster.archiving.observe(entry),
     });
@@ -39,15 +40,16 @@ export class ModelCluster {
       inner.apply(addUser('root'));
       inner.apply({ authUserGrantRole: { user: 'root', role: 'root' } });
     }
-    const cluster: ModelCluster = new ModelCluster(id, inner, world);
+    const cluster: ModelCluster = new ModelCluster(id, inner, world, trueMs);
     return cluster;
   }
 
-  private constructor(id: bigint, inner: ArchivedCluster, world: World) {
+  private constructor(id: bigint, inner: ArchivedCluster, world: World, trueMs: () => number) {
+    this.trueMs = trueMs;
     this.id = id;
     this.inner = inner;
     this.world = world;
-    this.model = new Model(world.clock.wallMs(), stateOf(inner.state));
+    this.model = new Model(trueMs(), stateOf(inner.state));
     const proposeAsLeader = async (
       request: InternalRaftRequest,
       { username }: { username: string },
@@ -65,7 +67,7 @@ export class ModelCluster {
 
   apply({ request, user = 'root', state }: Change): void {
     this.inner.apply(request, user);
-    this.model.history.push({ timeMs: this.world.clock.wallMs(), state });
+    this.model.history.push({ timeMs: this.trueMs(), state });
   }
 
   /** As members do when the hold time has expired. */
@@ -95,11 +97,12 @@ export class ModelCluster {
   async save(
     destination: Destination,
     key: SealingKey | undefined,
+    savedAtMs: number,
     during: () => Promise<void>,
   ): Promise<Manifest> {
     const { store, backend } = this.inner.state;
-    const { clock, random } = this.world;
-    const template = manifestAt(new Date(clock.wallMs()).toISOString());
+    const { random } = this.world;
+    const template = manifestAt(new Date(savedAtMs).toISOString());
     const name = template.name.slice(0, -6) + hexFromBytes(random.bytes(3));
     const { revision, compactRevision, hash } = await store.hashKv(0);
     const copy = await backend.snapshot();

@@ -38,7 +38,10 @@ export async function pointFor(
   return findRestorePoint(site.source, catalog, choice);
 }
 
-async function restore(site: Site, choice: PointChoice): Promise<RestorePoint & { state: State }> {
+export async function restore(
+  site: Site,
+  choice: PointChoice,
+): Promise<RestorePoint & { state: State }> {
   site.note(`restoring ${JSON.stringify(choice)}`);
   const point = await pointFor(site, choice, site.random.pick([0, undefined]));
   const state = await withStateAt(site.source, point, (replay) => Promise.resolve(stateOf(replay)));

@@ -19,7 +19,7 @@ import { ModelCluster } from './cluster.ts';
 import { randomChange } from './model.ts';
 
 export const DAY_MS = 24 * 3_600_000;
-const SETTINGS = {
+export const SETTINGS = {
   intervalMs: 1_000,
   windowMs: 14 * DAY_MS,
   baseIntervalMs: DAY_MS,
@@ -52,6 +52,17 @@ class Bucket extends MemoryDestination {
   }
 }
 
+/** Whose wall clock can be wrong. */
+export type ClockOwner = 'leader' | 'archiver' | 'bucket';
+
+class WrongClock extends ProcessClock {
+  errorMs = (): number => 0;
+
+  override wallMs(): number {
+    return super.wallMs() + this.errorMs();
+  }
+}
+
 export interface RunningArchiver {
   stop(): Promise<void>;
   kill(): void;
@@ -61,7 +72,13 @@ export class Site {
   readonly random: SimRandom;
   readonly scheduler = new Scheduler(fail);
   readonly machine = new MachineClock(this.scheduler, 0, 0);
-  readonly bucket = new Bucket(() => this.nowMs);
+  /** How far each clock is ahead of `nowMs`, which is the true time. */
+  readonly errorsMs: Record<ClockOwner, number> = { leader: 0, archiver: 0, bucket: 0 };
+  /** The clock that jumps besides the leader's. The third one is always right. */
+  readonly unreliable: ClockOwner;
+  readonly bucket = new Bucket(() => this.nowMs + this.errorsMs.bucket);
+  /** The true time at which each base backup was saved. */
+  readonly savedAtMs = new Map<string, number>();
   /** For the message of a failure. */
   readonly journal: string[] = [];
   /** Each cluster that has been in production, and from when. */
@@ -72,6 +89,7 @@ export class Site {
 
   constructor(seed: number) {
     this.random = new SimRandom(seed);
+    this.unreliable = seed % 2 === 0 ? 'bucket' : 'archiver';
   }
 
   get nowMs(): number {
@@ -124,8 +142,12 @@ export class Site {
       await file.writeAt(await this.restoredDatabase(point, Number(id) * 1e9), 0);
       await file.close();
     }
-    const world = { clock: this.newClock(), random: this.random.fork(`cluster ${id}`), disk };
-    const cluster = await this.finish(ModelCluster.start(id, world));
+    const world = {
+      clock: this.newClock('leader'),
+      random: this.random.fork(`cluster ${id}`),
+      disk,
+    };
+    const cluster = await this.finish(ModelCluster.start(id, world, () => this.nowMs));
     this.clusters.set(formatId(id), cluster);
     return cluster;
   }
@@ -157,14 +179,20 @@ export class Site {
       source: new ClusterSource(() => Promise.resolve([cluster.link])),
       destination: this.bucket,
       key: () => Promise.resolve(key()),
-      save: () => cluster.save(this.bucket, key(), upload),
+      save: async () => {
+        const saved = await cluster.save(this.bucket, key(), clock.wallMs(), upload);
+        this.savedAtMs.set(saved.name, this.nowMs);
+        return saved;
+      },
       verify: undefined,
       note: (line) => this.note(`archiver of ${cluster.id}: ${line}`),
     });
   }
 
-  private newClock(): ProcessClock {
-    return new ProcessClock(this.machine, this.scheduler, fail);
+  private newClock(owner: ClockOwner = 'archiver'): ProcessClock {
+    const clock = new WrongClock(this.machine, this.scheduler, fail);
+    clock.errorMs = () => this.errorsMs[owner];
+    return clock;
   }
 
   private restoredDatabase(point: RestorePoint, revisionBump: number): Promise<Buffer> {
