@@ -3,6 +3,7 @@ import { Client as GrpcClient, connectivityState, credentials } from '@grpc/grpc
 import { GrpcStatus, StatusError } from '../base/errors.ts';
 import { NameResolver } from '../platform/dns/resolver.ts';
 import { check } from './arguments.ts';
+import { Channel } from './channel.ts';
 import { connectReason, type isTlsReason } from './connect-reason.ts';
 import { parseEndpoint } from './endpoint-url.ts';
 import { isServiceError } from './errors.ts';
@@ -22,10 +23,12 @@ export class Endpoint {
   readonly url: string;
   avoidUntilMs = 0;
   readonly #connectTimeoutMs: number;
-  readonly #open: () => GrpcClient;
+  readonly #createClient: () => GrpcClient;
   /** Outlives the channels, so that the result of a slow lookup is available to the next one. */
   readonly #names = new NameResolver();
-  #grpc: GrpcClient;
+  /** The current channel, and exhausted ones that still have calls. */
+  readonly #channels = new Set<Channel>();
+  #channel: Channel;
   /** Shared by all waiting calls, because grpc-js searches a list to remove a watcher. */
   #watch: { readonly untilMs: number; readonly changed: Promise<void> } | undefined;
   /** When the connection was last ready, or when the current attempt started. */
@@ -39,29 +42,29 @@ export class Endpoint {
     const channel = isSocket
       ? { target: `unix:${target}`, options: {} }
       : resolvedBy(this.#names, target, options.proxyFor?.(target));
-    this.#open = () =>
+    this.#createClient = () =>
       new GrpcClient(channel.target, security, { ...channel.options, ...channelOptions(options) });
-    this.#grpc = this.#open();
+    this.#channel = this.#openChannel();
   }
 
-  /** Replaced whenever a connection attempt times out. */
-  get grpc(): GrpcClient {
-    return this.#grpc;
+  /** Replaced whenever a connection attempt times out, or the connection has no stream IDs left. */
+  get channel(): Channel {
+    return this.#channel;
   }
 
   /** Reading this also starts a connection attempt. */
   get isReady(): boolean {
     const nowMs = Date.now();
-    if (this.#grpc.getChannel().getConnectivityState(true) === connectivityState.READY) {
+    if (this.#channel.grpc.getChannel().getConnectivityState(true) === connectivityState.READY) {
       this.#triedSinceMs = nowMs;
       return true;
     }
-    if (nowMs - this.#triedSinceMs > this.#connectTimeoutMs) this.#tryAnew(nowMs);
+    if (nowMs - this.#triedSinceMs > this.#connectTimeoutMs) this.#restartAttempt();
     return false;
   }
 
   close(): void {
-    this.#grpc.close();
+    for (const channel of this.#channels) channel.close();
     this.#names.close();
   }
 
@@ -69,11 +72,27 @@ export class Endpoint {
    * grpc-js leaves TCP and TLS timeouts to the OS, which takes minutes if a firewall has dropped
    * the connection's state.
    */
-  #tryAnew(nowMs: number): void {
-    this.#triedSinceMs = nowMs;
-    this.#grpc.close();
-    this.#grpc = this.#open();
-    this.#grpc.getChannel().getConnectivityState(true);
+  #restartAttempt(): void {
+    this.#channel.close();
+    this.#replaceChannel();
+  }
+
+  #replaceChannel(): void {
+    this.#triedSinceMs = Date.now();
+    this.#channel = this.#openChannel();
+    this.#channel.grpc.getChannel().getConnectivityState(true);
+  }
+
+  #openChannel(): Channel {
+    const channel: Channel = new Channel(this.#createClient(), {
+      onExhausted: () => {
+        // A channel that was closed has a successor already, or needs none.
+        if (this.#channels.has(channel)) this.#replaceChannel();
+      },
+      onClosed: () => this.#channels.delete(channel),
+    });
+    this.#channels.add(channel);
+    return channel;
   }
 
   /** Resolves when the connection state changes, or after a short timeout. */
@@ -81,7 +100,7 @@ export class Endpoint {
     const nowMs = Date.now();
     const untilMs = Math.min(nowMs + Math.min(WATCH_STATE_MS, this.#connectTimeoutMs), deadlineMs);
     if (this.#watch !== undefined && this.#watch.untilMs <= untilMs) return this.#watch.changed;
-    const channel = this.#grpc.getChannel();
+    const channel = this.#channel.grpc.getChannel();
     const changed = new Promise<void>((resolve) => {
       channel.watchConnectivityState(channel.getConnectivityState(true), untilMs, () => resolve());
     }).finally(() => (this.#watch = undefined));
@@ -94,10 +113,12 @@ export class Endpoint {
     const empty = Buffer.alloc(0);
     const same = (bytes: Buffer): Buffer => bytes;
     return new Promise((resolve) => {
-      this.grpc.makeUnaryRequest(
-        '/etcdserverpb.Maintenance/Status',
-        ...([same, same, empty, { deadline: Date.now() + 100 }] as const),
-        (error) => resolve(isServiceError(error) ? connectReason(error.details) : 'unknown'),
+      this.#channel.start((grpc) =>
+        grpc.makeUnaryRequest(
+          '/etcdserverpb.Maintenance/Status',
+          ...([same, same, empty, { deadline: Date.now() + 100 }] as const),
+          (error) => resolve(isServiceError(error) ? connectReason(error.details) : 'unknown'),
+        ),
       );
     });
   }

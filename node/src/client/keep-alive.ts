@@ -7,6 +7,7 @@ import {
   LeaseService,
   type LeaseKeepAliveResponse,
 } from '../wire/gen/rpc.ts';
+import { abandonStream } from './channel.ts';
 import { toClientError } from './errors.ts';
 import type { Endpoint } from './endpoints.ts';
 import { backoffMs, isTokenError, mayReopen, pause } from './retry.ts';
@@ -184,8 +185,7 @@ export class KeepAliver {
     const call = this.#call;
     this.#call = undefined;
     for (const lease of this.#leases.values()) lease.askedMs = undefined;
-    call?.on('error', () => undefined); // the cancellation itself is reported as an error
-    call?.cancel();
+    if (call !== undefined) abandonStream(call);
   }
 }
 

@@ -13,6 +13,7 @@ import { checkOptions } from './arguments.ts';
 import { toClientError } from './errors.ts';
 import type { CallOptions } from './options.ts';
 import { headerOf, type Header } from './results.ts';
+import { isOutOfStreamIds } from './retry.ts';
 import type { Transport } from './transport.ts';
 
 /** Options for calls that take the member's endpoint as an argument. */
@@ -132,7 +133,9 @@ export class MaintenanceClient {
         throw new StatusError(GrpcStatus.DataLoss, 'the snapshot does not match its checksum');
       }
     } catch (error) {
-      throw signal?.aborted ? signal.reason : toClientError(error);
+      if (signal?.aborted) throw signal.reason;
+      if (!isOutOfStreamIds(toClientError(error))) throw toClientError(error);
+      yield* this.snapshot(options);
     } finally {
       signal?.removeEventListener('abort', cancel);
       stream.cancel();

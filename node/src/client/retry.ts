@@ -19,8 +19,19 @@ const NOT_SENT = [
   NOT_CONNECTED,
 ];
 
+/** Node.js's ERR_HTTP2_OUT_OF_STREAMS, which grpc-js appends to the message of an Internal error. */
+export const OUT_OF_STREAM_IDS =
+  'No stream ID is available because maximum stream ID has been reached';
+
+/** The call was never sent, and its channel has been replaced, so it can be resent. */
+export function isOutOfStreamIds(error: unknown): boolean {
+  if (!(error instanceof StatusError) || error.status !== GrpcStatus.Internal) return false;
+  return error.message.endsWith(OUT_OF_STREAM_IDS);
+}
+
 /** True if the server cannot have executed the failed call. */
 export function wasNotExecuted(error: unknown): boolean {
+  if (isOutOfStreamIds(error)) return true;
   if (!(error instanceof StatusError) || error.status !== GrpcStatus.Unavailable) return false;
   return NOT_SENT.some((text) => error.message.startsWith(text));
 }
@@ -30,7 +41,7 @@ export function mayRetry(error: unknown, policy: RetryPolicy, endpoints: number)
   // A learner rejects the call before executing it, and another endpoint may be a voting member.
   if (isEtcdError(error, 'NotSupportedForLearner')) return endpoints > 1;
   if (policy === 'once') return wasNotExecuted(error);
-  return statusOf(error) === GrpcStatus.Unavailable;
+  return statusOf(error) === GrpcStatus.Unavailable || isOutOfStreamIds(error);
 }
 
 /** The call's token is no longer valid, and the call was not executed. */

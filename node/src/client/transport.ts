@@ -88,13 +88,15 @@ export class Transport implements Caller {
     const deadlineMs = this.#deadline(options);
     const endpoint = await this.pool.ready(deadlineMs, options.signal, options.endpoint);
     const token = await unlessAborted(this.#tokens.current(deadlineMs), options.signal);
-    return endpoint.grpc.makeServerStreamRequest(
-      method.path,
-      serializer(method.request),
-      deserializer(method.response),
-      request,
-      metadataWith(token),
-      options.timeoutMs === undefined ? {} : grpcOptions(deadlineMs),
+    return endpoint.channel.start((grpc) =>
+      grpc.makeServerStreamRequest(
+        method.path,
+        serializer(method.request),
+        deserializer(method.response),
+        request,
+        metadataWith(token),
+        options.timeoutMs === undefined ? {} : grpcOptions(deadlineMs),
+      ),
     );
   }
 
@@ -111,11 +113,13 @@ export class Transport implements Caller {
     const token = await unlessAborted(this.#tokens.current(Date.now() + this.timeoutMs), signal);
     const metadata = metadataWith(token);
     metadata.set('hasleader', 'true');
-    const call = endpoint.grpc.makeBidiStreamRequest(
-      method.path,
-      serializer(method.request),
-      deserializer(method.response),
-      metadata,
+    const call = endpoint.channel.start((grpc) =>
+      grpc.makeBidiStreamRequest(
+        method.path,
+        serializer(method.request),
+        deserializer(method.response),
+        metadata,
+      ),
     );
     return { call, endpoint };
   }
@@ -198,18 +202,20 @@ function callOnce<Req, Res>(
   { token, deadlineMs, signal }: OnceOptions,
 ): Promise<Res> {
   return new Promise((resolve, reject) => {
-    const call = endpoint.grpc.makeUnaryRequest(
-      method.path,
-      serializer(method.request),
-      deserializer(method.response),
-      request,
-      metadataWith(token),
-      grpcOptions(deadlineMs),
-      (error, response) => {
-        unsubscribe();
-        if (error) reject(toClientError(error) as Error);
-        else resolve(response as Res); // without an error there is a response
-      },
+    const call = endpoint.channel.start((grpc) =>
+      grpc.makeUnaryRequest(
+        method.path,
+        serializer(method.request),
+        deserializer(method.response),
+        request,
+        metadataWith(token),
+        grpcOptions(deadlineMs),
+        (error, response) => {
+          unsubscribe();
+          if (error) reject(toClientError(error) as Error);
+          else resolve(response as Res); // without an error there is a response
+        },
+      ),
     );
     const unsubscribe = onAbort(signal, () => call.cancel());
   });

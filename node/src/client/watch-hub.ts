@@ -10,10 +10,11 @@ import {
   type WatchResponse as WireResponse,
 } from '../wire/gen/rpc.ts';
 import { checkOptions } from './arguments.ts';
+import { abandonStream } from './channel.ts';
 import { errorFromCancelReason, toClientError, WatchCompactedError } from './errors.ts';
 import { SELECTORS, type Bytes } from './keys.ts';
 import type { Namespace } from './namespace.ts';
-import { backoffMs, isTokenError, mayReopen, pause } from './retry.ts';
+import { backoffMs, isOutOfStreamIds, isTokenError, mayReopen, pause } from './retry.ts';
 import type { Transport } from './transport.ts';
 import { Watch, type WatchListener, type WatchOptions } from './watch.ts';
 import { Watcher } from './watcher.ts';
@@ -177,6 +178,7 @@ export class WatchHub {
     if (this.#stop.signal.aborted) return;
     this.#failures++;
     if (isTokenError(error) && this.#mayRefreshToken()) return;
+    if (isOutOfStreamIds(error)) return; // the stream never opened
     if (this.#resumes && mayReopen(error, this.#transport.pool.size)) return;
     for (const watcher of [...this.#watchers]) this.#remove(watcher, error);
   }
@@ -191,8 +193,7 @@ export class WatchHub {
     this.#byId.clear();
     this.#creating.clear();
     for (const watcher of this.#watchers) watcher.disconnected();
-    call?.on('error', () => undefined); // the cancellation itself is reported as an error
-    call?.cancel();
+    if (call !== undefined) abandonStream(call);
   }
 
   #receive(call: Call, response: WireResponse): void {
