@@ -39,7 +39,11 @@ afterEach(() => {
 const openConnections = (): number => connections.filter(({ destroyed }) => !destroyed).length;
 
 /** Leaves the newest connection one stream ID. */
-const skipToLastId = (): void => connections.at(-1)!.setNextStreamID(2 ** 31 - 1);
+function skipToLastId(): void {
+  // @types/node lacks this method.
+  const session = connections.at(-1) as ClientHttp2Session & { setNextStreamID(id: number): void };
+  session.setNextStreamID(2 ** 31 - 1);
+}
 
 /** Resolves once the lease is renewed. Removing it is up to the caller. */
 const renew = (keeper: KeepAliver, id: bigint): Promise<bigint> =>
