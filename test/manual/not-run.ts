@@ -40,6 +40,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
   ],
   'needs two object stores; test/e2e/scenarios/secondary.e2e.test.ts runs the block': [
     'disaster-recovery#restore-from-the-second-destination',
+    'disaster-recovery#if-the-kubernetes-cluster-is-lost-too',
     ...['', '/2', '/3', '/4'].map(
       (number) =>
         `disaster-recovery#recover-after-the-first-destination-and-the-namespace-are-lost${number}`,

@@ -165,7 +165,7 @@ function checkPulumi(args: Words): void {
 
 function checkKey(key: string): void {
   let schema: Schema | undefined = VALUES;
-  for (const part of key.split('.')) {
+  for (const part of key.replaceAll(/\[\d+\]/g, '').split('.')) {
     if (schema.properties === undefined) return; // labels and the like have keys of the user's
     schema = schema.properties[part];
     if (schema === undefined) throw new Error(`the configuration has no key ${key}`);

@@ -23,6 +23,9 @@ image.registry is localhost, so the image must be preloaded on each node. To pul
 
 bootstrap.from is set: if no member has data, clients are served only after the restore. Follow it with:
   kubectl -n {{ $ns }} events --for statefulset/{{ $name }} --watch
+{{- if and .Release.IsInstall (ne .Values.tls.mode "plain") }}
+If the cluster has a new CA, then restart clients that read ca.crt only once, such as etcd's Go client.
+{{- end }}
 {{- end }}
 
 Wait for the cluster to become ready, then check its status:

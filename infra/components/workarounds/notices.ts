@@ -1,6 +1,9 @@
 // Pulumi shows nothing of a Job that succeeds. This prints what the reconcile Job has left for
-// later, or for people to do.
+// later, or for people to do, and the result of a recovery.
 import * as pulumi from '@pulumi/pulumi';
+import { printable } from '../../../node/src/base/index.ts';
+import type { Kubectl } from '../../../node/src/kubectl/kubectl.ts';
+import { readable } from '../../../node/src/kubectl/pod-watch.ts';
 import { gatherReconcilerState } from '../../../node/src/kubectl/reconciler-state.ts';
 import { conditionLine, noticeLines } from '../../../node/src/kubernetes/index.ts';
 import { withKubectl } from './connection.ts';
@@ -16,13 +19,21 @@ export async function reportNotices(
   child: pulumi.Resource,
 ): Promise<void> {
   if (pulumi.runtime.getEngine() === undefined || pulumi.runtime.isDryRun()) return;
-  const state = await withKubectl(child, namespace, (kubectl) =>
-    gatherReconcilerState(kubectl, name),
+  const found = await withKubectl(child, namespace, (kubectl) =>
+    Promise.all([gatherReconcilerState(kubectl, name), recoveries(kubectl, name)]),
   ).catch(() => undefined);
+  const [state, recovered = []] = found ?? [];
+  for (const { message } of recovered) await pulumi.log.warn(printable(message), cluster);
   for (const one of state?.status?.conditions ?? []) {
     if (one.reason === 'Degraded') await pulumi.log.warn(conditionLine(one), cluster);
     if (one.reason === 'Deferred' && one.type === 'Certificates')
       await pulumi.log.info(conditionLine(one), cluster);
     for (const line of noticeLines(one)) await pulumi.log.warn(line, cluster);
   }
+}
+
+/** The Events of bootstrap.from, which Kubernetes keeps for about an hour. */
+function recoveries(kubectl: Kubectl, name: string): Promise<{ message: string }[]> {
+  const selector = `reason=Bootstrapped,involvedObject.name=${name}`;
+  return readable(kubectl, ['events', `--field-selector=${selector}`]);
 }

@@ -15,6 +15,7 @@ import {
 import { kitFile } from './backup/cluster.ts';
 import { runRestore } from '../recovery/bootstrap-from/run-restore.ts';
 import { bootstrapSource } from '../recovery/bootstrap-from/source.ts';
+import { newCaAdvice } from '../recovery/in-place/new-ca.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { soleCommand } from '../terminal/program.ts';
 
@@ -92,5 +93,5 @@ async function restore(kit: KitFile, from: KitBootstrap): Promise<string> {
       if (line.startsWith('Restored ')) result = line;
     },
   });
-  return override === undefined ? result : `${result}. ${override}`;
+  return [result, override, newCaAdvice(kit)].filter((part) => part !== undefined).join('. ');
 }

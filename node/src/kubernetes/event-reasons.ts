@@ -169,7 +169,10 @@ export const BACKUP_EVENTS = {
   BootstrapRequested: normal(
     'No volume has data, so the members requested the restore of `bootstrap.from`.',
   ),
-  Bootstrapped: normal('The restore of `bootstrap.from` completed.'),
+  Bootstrapped: normal(
+    'The restore of `bootstrap.from` completed.',
+    'If the cluster has a new CA, [restart its clients](../tasks/disaster-recovery.md#restart-clients-if-the-ca-is-new).',
+  ),
 };
 
 export const EVENT_REASONS = {

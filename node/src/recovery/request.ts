@@ -116,7 +116,13 @@ export type Stopped = { readonly kind: 'planned' | 'declined' | 'nothing-to-rest
 
 export type Restored = PointAndState &
   (
-    | { readonly kind: 'in-place'; readonly report: InPlaceReport; readonly generation: number }
+    | {
+        readonly kind: 'in-place';
+        readonly report: InPlaceReport;
+        readonly generation: number;
+        /** What the operator must still do. */
+        readonly advice: string | undefined;
+      }
     | {
         readonly kind: 'new-cluster';
         readonly dataDirs: ReadonlyMap<string, string>;

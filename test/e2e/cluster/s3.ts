@@ -25,6 +25,7 @@ export async function startS3(
   directory: string,
   address: string,
   bucket = 'backups',
+  region = 'us-east-1',
 ): Promise<S3Server> {
   const [port] = await freePorts(1);
   mkdirSync(join(directory, 'data', bucket), { recursive: true });
@@ -34,7 +35,7 @@ export async function startS3(
     oracle('versitygw'),
     [
       ...['--access', access, '--secret', secret, '--port', `${address}:${port}`, '--quiet'],
-      ...['posix', join(directory, 'data')],
+      ...['--region', region, 'posix', join(directory, 'data')],
     ],
     { logFile: join(directory, 'versitygw.log') },
   );

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { blocksOf, commandsOf, withValues } from '../../support/manual.ts';
 import { oracle, repositoryDirectory } from '../../support/paths.ts';
 import { hostAddress } from '../cluster/kind.ts';
@@ -16,6 +17,8 @@ import { backupStatus, REVISION_BUMP, untilArchived, type Backup } from '../stor
 import type { Store } from '../store/store.ts';
 
 const RECOVERY = 'disaster-recovery#recover-after-the-first-destination-and-the-namespace-are-lost';
+const LOST_CLUSTER = 'disaster-recovery#if-the-kubernetes-cluster-is-lost-too';
+const NEW_CA = /restart clients that read ca\.crt only once/;
 const RESTORED_SINCE = /restored after its last secondary backup/;
 
 scenario(
@@ -24,7 +27,7 @@ scenario(
   async (db) => {
     const { namespace } = db;
     const nearby = await startStore(db, 'nearby');
-    const offsite = await startStore(db, 'offsite');
+    const offsite = await startStore(db, 'offsite', 'eu-north-1');
     await createSecrets(db, nearby, offsite);
     const { backup = {} } = settingsOn('secondary-backups', nearby, offsite);
     await db.install({ backup: { ...backup, secondary: undefined } });
@@ -68,8 +71,9 @@ scenario(
   },
 );
 
-async function startStore(db: Store, bucket: string): Promise<S3Server> {
-  const store = await startS3(join(db.namespace.directory, bucket), await hostAddress(), bucket);
+async function startStore(db: Store, bucket: string, region?: string): Promise<S3Server> {
+  const directory = join(db.namespace.directory, bucket);
+  const store = await startS3(directory, await hostAddress(), bucket, region);
   db.defer(() => store.stop());
   return store;
 }
@@ -138,18 +142,39 @@ function assertCompressedAndEncrypted(directory: string, { name }: Backup): void
 }
 
 async function followRecoveryPage(db: Store, offsite: S3Server, last: Backup): Promise<void> {
+  if (db.installer instanceof Pulumi) await replaceContext(db);
   await db.follow(RECOVERY);
   db.config = { ...db.config, backup: {} };
   await db.configure(settingsOn('disaster-recovery', offsite));
-  if (db.installer instanceof Pulumi)
-    await db.installer.shell(commandsOf(`${RECOVERY}/2`), {
-      env: { PULUMI_SKIP_CONFIRMATIONS: 'true' },
-    });
-  else
-    await db.follow(`${RECOVERY}/3`, {
+  assert.match(await deploy(db), NEW_CA);
+  const checked = await db.follow(`${RECOVERY}/4`);
+  assert.match(checked, new RegExp(`Restored ${last.name}`));
+  assert.match(checked, NEW_CA);
+}
+
+async function deploy(db: Store): Promise<string> {
+  if (!(db.installer instanceof Pulumi))
+    return db.follow(`${RECOVERY}/3`, {
       ' helm/binnacle': ` ${join(repositoryDirectory, 'helm/binnacle')}`,
       'helm upgrade': `${oracle('helm')} upgrade`,
       'values.yaml': 'values.json',
     });
-  assert.match(await db.follow(`${RECOVERY}/4`), new RegExp(`Restored ${last.name}`));
+  const options = { env: { PULUMI_SKIP_CONFIRMATIONS: 'true' } };
+  const output = await db.installer.shell(commandsOf(LOST_CLUSTER), options);
+  // Without the variable, a refresh fails if the state still has an object of the lost cluster.
+  await db.installer.shell(commandsOf(`${RECOVERY}/2`), options);
+  return output;
+}
+
+/**
+ * To Pulumi, the Kubernetes cluster is lost: the context in its state has a dead address, and the
+ * user's current context is a new one.
+ */
+async function replaceContext({ namespace }: Store): Promise<void> {
+  const config = (...args: string[]) => namespace.asUser('kubectl', ['config', ...args]);
+  const old = (await config('current-context')).trim();
+  const [deadPort] = await freePorts(1);
+  await config('rename-context', old, 'recovery');
+  await config('set-cluster', 'lost', `--server=https://127.0.0.1:${deadPort}`);
+  await config('set-context', old, '--cluster=lost', `--user=${old}`);
 }

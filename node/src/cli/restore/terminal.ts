@@ -81,9 +81,10 @@ export function printOutcome(outcome: Outcome): void {
     case 'nothing-to-restore':
       return print('There is nothing to restore.');
     case 'in-place': {
-      const { point, state, report, generation } = outcome;
+      const { point, state, report, generation, advice } = outcome;
       return print(
         `Restored ${pointName(point, state)}: revision ${report.revision}, cluster ${report.clusterId}, generation ${generation}; the cluster responded ${durationText(report.pauseMs)} after the commit`,
+        ...(advice === undefined ? [] : [advice]),
       );
     }
     case 'new-cluster': {

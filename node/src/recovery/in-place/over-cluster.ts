@@ -14,6 +14,7 @@ import { accessEditor } from '../access/restored-access.ts';
 import { withSnapshotFile, type BuiltSnapshot } from '../point-in-time/restored-state.ts';
 import type { InPlaceTarget, Outcome, Plan, Restore } from '../request.ts';
 import { LostClusterRestore, bumpAfterLoss, type LostCluster } from './lost-cluster.ts';
+import { newCaAdvice } from './new-ca.ts';
 import { planRestore, type RestorePlan } from './plan.ts';
 import { RestoreRecord } from './record.ts';
 import type { SafetySpace } from './safety-backup.ts';
@@ -111,7 +112,8 @@ async function planAndRestore(
       note: (line) => operator.note(line),
     }),
   );
-  return { kind: 'in-place', point, state, report, generation: plan.generation };
+  const advice = empty && cluster.kit && newCaAdvice(cluster.kit);
+  return { kind: 'in-place', point, state, report, generation: plan.generation, advice };
 }
 
 async function propose(
