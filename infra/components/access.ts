@@ -33,8 +33,15 @@ export function declareRole(
   const binding = from((setup) => access(setup).binding);
   const role = new k8s.rbac.v1.Role(`${name}-role${suffix}`, rules, opts);
   const afterRole = { ...opts, dependsOn: role };
+  // A preview sends a dry run of each object, which fails for a tenant while the Role does not
+  // exist. The Role's ID is unknown until then, and the provider skips objects with unknown values.
+  const subjects = role.id.apply(() => binding.subjects);
   return [
     role,
-    new k8s.rbac.v1.RoleBinding(`${name}-role-binding${suffix}`, binding, afterRole),
+    new k8s.rbac.v1.RoleBinding(
+      `${name}-role-binding${suffix}`,
+      { ...binding, subjects },
+      afterRole,
+    ),
   ] as const;
 }
