@@ -14,31 +14,68 @@ import type { Observed, PlanInput, Step } from './step.ts';
 
 const OFFERS = { self: builtInOffer, 'cert-manager': certManagerOffer, provided: providedOffer };
 
+/** The decisions are in their order of priority. The first that applies is the next step. */
 export function plan(input: PlanInput): Step {
-  const { kit, observed, changed } = input;
-  const target = targetPolicy(kit.tls.mode);
-  const { policy } = observed;
+  const { policy, isPolicySaved } = input.observed;
+  const target = targetPolicy(input.kit.tls.mode);
   if (policy === undefined) return planFirstPolicy(input, target);
-  if (!observed.isPolicySaved) return { action: { kind: 'set-policy', from: policy, policy } };
-  const isInUse = policy.accept !== 'plain';
-  const step = isInUse || target.accept !== 'plain' ? planCertificates(input, isInUse) : undefined;
+  if (!isPolicySaved) return savePolicy(policy);
+
+  const usesTls = policy.accept !== 'plain';
+  const needsCertificates = usesTls || target.accept !== 'plain';
+  const certificates = needsCertificates ? planCertificates(input, usesTls) : undefined;
   const next = nextPolicy(policy, target);
-  // A change of the TLS mode follows the grace period, and is not applied until then.
-  if (step?.inBackground && next) return { ...step, inBackground: undefined };
-  // Waiting for the old CA's clients can take months, so every other step comes first.
-  const isDeferred = (step?.clients?.idleMs ?? 0) > 0;
-  const gate = policyGate(observed, policy);
-  // Members need not load unused certificates, but all of them must have stopped using TLS first.
-  if (step && !isDeferred) return isInUse ? step : { gate, ...step };
-  if (next !== undefined) {
-    const action = { kind: 'set-policy', from: policy, policy: next } as const;
-    return { gate, ...clientsMoved(input, next), action };
-  }
-  const probe = isInUse ? planProbe(input) : undefined;
-  if (probe !== undefined) return { action: probe };
-  const last = { ...gate, onlyServing: !changed };
-  if (step === undefined) return { gate: last, action: { kind: 'done' } };
-  return { ...step, gate: { ...last, oldCas: step.gate?.oldCas } };
+  if (certificates?.inBackground && next) return awaitGracePeriod(certificates);
+  // Waiting for the old CA's clients can take months, so that wait comes after all other work.
+  if (certificates && !waitsForOldClients(certificates))
+    return changeCertificates(input, policy, certificates);
+  if (next) return changePolicy(input, policy, next);
+
+  const probe = usesTls ? planProbe(input) : undefined;
+  if (probe) return { action: probe };
+
+  if (certificates) return awaitOldClients(input, policy, certificates);
+  return { gate: finalGate(input, policy), action: { kind: 'done' } };
+}
+
+/** Writes the policy again, unchanged, because one of its two ConfigMaps lacks it. */
+function savePolicy(policy: Policy): Step {
+  return { action: { kind: 'set-policy', from: policy, policy } };
+}
+
+/**
+ * A change of the TLS mode is applied only after the grace period. If that period passed in the
+ * background, the deployment would finish without having changed the mode.
+ */
+function awaitGracePeriod(certificates: Step): Step {
+  return { ...certificates, inBackground: undefined };
+}
+
+const waitsForOldClients = ({ clients }: Step): boolean => (clients?.idleMs ?? 0) > 0;
+
+/** Members need not load unused certificates, but all of them must have stopped using TLS first. */
+function changeCertificates({ observed }: PlanInput, policy: Policy, certificates: Step): Step {
+  if (policy.accept !== 'plain') return certificates;
+  return { gate: policyGate(observed, policy), ...certificates };
+}
+
+function changePolicy(input: PlanInput, policy: Policy, next: Policy): Step {
+  return {
+    gate: policyGate(input.observed, policy),
+    ...clientsMoved(input, next),
+    action: { kind: 'set-policy', from: policy, policy: next },
+  };
+}
+
+/** The deployment may finish during this wait, so the members must also pass the final gate. */
+function awaitOldClients(input: PlanInput, policy: Policy, certificates: Step): Step {
+  const gate = { ...finalGate(input, policy), oldCas: certificates.gate?.oldCas };
+  return { ...certificates, gate };
+}
+
+/** If this job has changed nothing, a member that is down must not keep it from finishing. */
+function finalGate({ observed, changed }: PlanInput, policy: Policy): MemberConditions {
+  return { ...policyGate(observed, policy), onlyServing: !changed };
 }
 
 /** Returns undefined if the certificates need no action. */
