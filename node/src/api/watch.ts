@@ -301,7 +301,7 @@ class WatchSession implements WatchSink {
     this.progressTimer = afterOnGrid(clock, periodMs, tick);
   }
 
-  /** Skips watchers that have received an event since the last notification. */
+  /** A watcher that was sent events in this period already knows its revision, and is left out. */
   private reportProgress(): void {
     for (const watcher of this.stream.watchers.values()) {
       if (!watcher.options.progressNotify) continue;
