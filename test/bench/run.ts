@@ -79,12 +79,12 @@ async function publish(options: Options): Promise<void> {
 }
 
 /** Adds rows to the stored results. If those are from another run, the new rows name their own. */
-async function publishFailures(options: Options): Promise<void> {
+async function publishRows(workloads: readonly Workload[], options: Options): Promise<Row[]> {
   const now = currentProvenance(options.scale);
   const stored = readResults();
   checkCommitted(now, options);
   const origin = isDeepStrictEqual({ ...stored, ...now }, stored) ? {} : { origin: now };
-  const rows = await measure(chosen(failureWorkloads(), options), options, {
+  const rows = await measure(chosen(workloads, options), options, {
     save: (all) =>
       writeResults(
         withMeasured(
@@ -93,8 +93,12 @@ async function publishFailures(options: Options): Promise<void> {
         ),
       ),
   });
-  console.log(`\n${asText(failureCells(rows))}\n`);
   log('wrote test/bench/results and README.md');
+  return rows;
+}
+
+async function publishFailures(options: Options): Promise<void> {
+  console.log(`\n${asText(failureCells(await publishRows(failureWorkloads(), options)))}`);
 }
 
 async function compareFailures(options: Options, commit: string): Promise<void> {
@@ -135,6 +139,10 @@ async function main(options: Options): Promise<void> {
   } else if (options.isFailuresOnly) {
     const { against } = options;
     await (against === undefined ? publishFailures(options) : compareFailures(options, against));
+  } else if (options.isUpdate) {
+    await buildGenerators(['versitygw']);
+    const rows = await publishRows(publishedWorkloads(allWorkloads()), options);
+    console.log(`\n${asText(resultCells(rows))}`);
   } else if (options.isRecovery) {
     for (const benchmark of RECOVERY_BENCHMARKS)
       console.log(`\n${asText(await benchmark(options.scale))}`);

@@ -15,11 +15,17 @@ const SIZES = [
   { label: '100-nodes', nodes: 100, warmUpSeconds: RENEWAL_SECONDS, seconds: 20 },
   { label: '500-nodes', nodes: 500, warmUpSeconds: RENEWAL_SECONDS, seconds: 20 },
 ] as const;
+/**
+ * V8 compiles a member's code during its first minutes, which costs CPU that a member of a real
+ * cluster spent long ago. The second size runs on the same members, so its warm-up can be short.
+ */
+const SETTLED = { ageSeconds: 300, nodes: [100, 500], warmUpSeconds: 30, seconds: 60 } as const;
 /** Election timeouts are random, so one kill says little. */
 const KILLS = 3;
 const FAILOVER = { nodes: 500, killAfterMs: 1000, seconds: 5 } as const;
 
 const loads = new WeakMap<Cluster, NodeLoad>();
+const startTimesMs = new WeakMap<Cluster, number>();
 
 export function controlPlaneWorkloads(): Workload[] {
   return ([3, 1] as const).flatMap((members) => {
@@ -30,6 +36,7 @@ export function controlPlaneWorkloads(): Workload[] {
       check: apiServerVersion,
       start: async (cluster) => {
         loads.set(cluster, new NodeLoad(await startApiServer(cluster)));
+        startTimesMs.set(cluster, performance.now());
       },
     };
     const common = { group: 'apiserver', members, tls: true, short: false, setup };
@@ -41,9 +48,23 @@ export function controlPlaneWorkloads(): Workload[] {
       },
       run: (cluster, scale) => measureSteady(cluster, nodes, Math.max(1, seconds * scale)),
     }));
+    const settled = SETTLED.nodes.map((nodes): Workload => ({
+      ...common,
+      name: `settled-apiserver-${nodes}-nodes-3m`,
+      isLong: true,
+      prepare: (cluster, scale) => settle(cluster, nodes, scale),
+      run: (cluster, scale) => measureSteady(cluster, nodes, Math.max(1, SETTLED.seconds * scale)),
+    }));
+    // The failover comes last, because it restarts members.
     const failover = { ...common, name: 'apiserver-failover-3m', run: measureFailover };
-    return members === 1 ? steady : [...steady, failover];
+    return members === 1 ? steady : [...steady, ...settled, failover];
   });
+}
+
+async function settle(cluster: Cluster, nodes: number, scale: number): Promise<void> {
+  const ageSeconds = (performance.now() - startTimesMs.get(cluster)!) / 1000;
+  const seconds = Math.max(SETTLED.ageSeconds * scale - ageSeconds, SETTLED.warmUpSeconds * scale);
+  checkSuccess(await loads.get(cluster)!.run(nodes, seconds));
 }
 
 function checkSuccess(writes: readonly Write[]): void {

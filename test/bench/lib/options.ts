@@ -11,6 +11,8 @@ figures in README.md. The apiserver workloads run $KUBE_APISERVER, or kube-apise
                      other results are kept, with the commit that they were measured on
   --failures         measure only the failure table, or the rows that --only names, and keep the
                      other results. Requires root, gcc, strace and iptables
+  --update           measure only the published workloads that --only names, and keep the other
+                     results
   --resume           measure only what the stored results lack, or what failed; --only limits that
                      further. Since their commit, only documentation and test/ may have changed.
                      After you change what a workload does, use --restart instead
@@ -43,6 +45,7 @@ const flag = { type: 'boolean', default: false } as const;
 const FLAGS = {
   main: flag,
   failures: flag,
+  update: flag,
   resume: flag,
   restart: flag,
   'allow-dirty': flag,
@@ -78,13 +81,15 @@ export function parseOptions(args: readonly string[]): Options {
 function optionsOf(args: readonly string[]) {
   const { values } = parseArgs({ args: [...args], options: FLAGS });
   const { only, members, tls, clients, short, against, resume, restart, minutes, main } = values;
-  const filters = [resume ? undefined : only, members, tls, clients];
+  const filters = [resume || values.update ? undefined : only, members, tls, clients];
   const isSelection = short || filters.some((each) => each !== undefined);
   if (resume && restart) throw new Error('--resume and --restart cannot be combined');
   if (resume && isSelection) throw new Error('--resume accepts no selection except --only');
   if (main && isSelection) throw new Error('--main cannot be combined with a selection');
   if (values.failures && (main || short || resume || restart))
     throw new Error('--failures cannot be combined with --main, --short, --resume or --restart');
+  if (values.update && (only === undefined || isSelection || main || resume || restart))
+    throw new Error('--update requires --only, and accepts no other selection or mode');
   if (against !== undefined && !short && !values.failures)
     throw new Error('--against requires --short or --failures');
   if (short && (values.rounds ?? minutes) !== undefined)
@@ -94,6 +99,7 @@ function optionsOf(args: readonly string[]) {
     isSelection,
     isMainOnly: main,
     isFailuresOnly: values.failures,
+    isUpdate: values.update,
     isShort: short,
     against,
     shouldResume: resume,

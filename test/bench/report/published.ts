@@ -74,8 +74,9 @@ export const SECTIONS: readonly Section[] = [
     title: 'Behind kube-apiserver',
     text: [
       'Each store serves a real kube-apiserver over mutual TLS, and both run at the same time. Each node renews its lease every 10 s. For every 250 nodes, one pod',
-      'per second is created, updated four times and deleted. CPU and memory are the sum of the store’s members, which have just started. Latencies are those of',
-      'the API server’s clients. The leader is killed three times at 500 nodes, and the gap is the median of the three.',
+      'per second is created, updated four times and deleted. CPU and memory are the sum of the store’s members. They have just started, except in the rows',
+      '“after five minutes”, which are closer to members that run for months. Latencies are those of the API server’s clients. The leader is killed three times',
+      'at 500 nodes, and the gap is the median of the three.',
       '',
       'For the start of an API server, the stores take turns. One member has 100,000 ConfigMaps of 5 kB, and has just restarted. Peak memory includes the',
       'pages of the database file that etcd maps, and anonymous memory does not.',
@@ -84,6 +85,16 @@ export const SECTIONS: readonly Section[] = [
       entry('apiserver-idle-3m', 'Idle API server, three members', ...STORE),
       entry('apiserver-100-nodes-3m', '100 nodes, three members', ...WRITES),
       entry('apiserver-500-nodes-3m', '500 nodes, three members', ...WRITES),
+      entry(
+        'settled-apiserver-100-nodes-3m',
+        '100 nodes, three members, after five minutes',
+        ...WRITES,
+      ),
+      entry(
+        'settled-apiserver-500-nodes-3m',
+        '500 nodes, three members, after five minutes',
+        ...WRITES,
+      ),
       entry(
         'apiserver-failover-3m',
         '500 nodes, leader killed',

@@ -13,6 +13,8 @@ const FIGURES = [
   ['apiserver-500-nodes-3m', 'residentBytes'],
   ['apiserver-500-nodes-3m', 'p50Ms'],
   ['apiserver-500-nodes-3m', 'p99Ms'],
+  ['settled-apiserver-100-nodes-3m', 'cpuMillicores'],
+  ['settled-apiserver-500-nodes-3m', 'cpuMillicores'],
   ['apiserver-failover-3m', 'gapMs'],
   ['apiserver-start-range-1m', 'peakBytes'],
   ['put-256b-3m-mtls-100c', 'perSecond'],
