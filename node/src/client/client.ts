@@ -11,7 +11,7 @@ import { toBytes, type Bytes } from './keys.ts';
 import { KvClient } from './kv.ts';
 import { LeaseClient } from './lease.ts';
 import { LocalTurns } from './local-turns.ts';
-import { Mutex, type LockGuard } from './lock.ts';
+import { Mutex, Session, type LockGuard, type SessionOptions } from './locks/index.ts';
 import { MaintenanceClient } from './maintenance.ts';
 import { Mirror, type MirrorOptions } from './mirror.ts';
 import { Namespace } from './namespace.ts';
@@ -19,7 +19,6 @@ import { CLIENT_OPTIONS, TLS_OPTIONS, type CallOptions, type ClientOptions } fro
 import { newAttempts, wasRefused } from './refusals.ts';
 import { putRequest } from './requests.ts';
 import { putResult, type PutResult } from './results.ts';
-import { Session, type SessionOptions } from './session.ts';
 import { TransactionRunner } from './transaction-runner.ts';
 import type { Transaction } from './transaction.ts';
 import { Transport } from './transport.ts';

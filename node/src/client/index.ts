@@ -5,13 +5,21 @@ export { ArchiveClient, type ArchiveStatus } from './archive.ts';
 export { AuthClient, type Access, type RolePermission } from './auth.ts';
 export { Client } from './client.ts';
 export { ClusterClient, type Member, type MemberAddResult, type MembersResult } from './cluster.ts';
-export { Election, NotLeaderError, type Leadership } from './election.ts';
 export { optionsFromDirectory, optionsFromEnvironment } from './environment.ts';
 export { LeaseLostError, LockLostError, WatchCompactedError } from './errors.ts';
 export { json, prefixEnd, type Bytes, type KeySelector } from './keys.ts';
 export { KvClient, type GetAllOptions } from './kv.ts';
 export { Lease, LeaseClient, type GrantResult, type TimeToLiveResult } from './lease.ts';
-export { Mutex, type HeldLock, type LockGuard } from './lock.ts';
+export {
+  Election,
+  Mutex,
+  NotLeaderError,
+  Session,
+  type HeldLock,
+  type Leadership,
+  type LockGuard,
+  type SessionOptions,
+} from './locks/index.ts';
 export {
   MaintenanceClient,
   type Alarm,
@@ -31,7 +39,6 @@ export {
   type PutResult,
   type RangeResult,
 } from './results.ts';
-export { Session, type SessionOptions } from './session.ts';
 export { compare, op, Txn, type Op, type OpResults, type Relation, type TxnResult } from './txn.ts';
 export {
   UsageClient,

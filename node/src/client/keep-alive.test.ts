@@ -4,7 +4,7 @@ import { KVService, LeaseService } from '../wire/gen/rpc.ts';
 import { Client } from './client.ts';
 import { LeaseLostError } from './errors.ts';
 import { KeepAliver } from './keep-alive.ts';
-import { Mutex } from './lock.ts';
+import { Mutex } from './locks/index.ts';
 import { FakeServer } from './testing/fake-server.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { Transport } from './transport.ts';

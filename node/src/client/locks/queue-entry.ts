@@ -1,11 +1,11 @@
 // A session's place in the queue of a lock or an election, from the creation of its key until the
 // key is deleted or lost.
-import { onAbort, within } from './abort.ts';
-import type { Client } from './client.ts';
-import { LockLostError } from './errors.ts';
-import { DEFAULT_TIMEOUT_MS, type CallOptions } from './options.ts';
+import { onAbort, within } from '../abort.ts';
+import { LockLostError } from '../errors.ts';
+import { DEFAULT_TIMEOUT_MS, type CallOptions } from '../options.ts';
 import { track, waitForTurn } from './queue-tracking.ts';
-import { unlessAborted } from './retry.ts';
+import { unlessAborted } from '../retry.ts';
+import type { QueueStore } from './queue-store.ts';
 
 /** A call that gives up waits this long for its key to be deleted. The deletion then continues. */
 const GIVE_UP_MS = 1_000;
@@ -19,7 +19,7 @@ interface Created {
 }
 
 interface Deps {
-  readonly client: Client;
+  readonly store: QueueStore;
   readonly sessionEnded: AbortSignal;
   /** Repeats `attempt` until it succeeds, fails permanently, or the session ends. */
   readonly persist: (attempt: () => Promise<unknown>) => Promise<void>;
@@ -72,15 +72,15 @@ export class QueueEntry {
   /** @throws the reason of `signal` or of `lost` */
   async untilFirst(signal: AbortSignal): Promise<void> {
     if (this.#isFirst) return;
-    const { client } = this.#deps;
+    const { store } = this.#deps;
     const woken = this.#woken.signal;
     await within({ signal }, woken, (either) =>
-      waitForTurn(client, this.prefix, this.createRevision, either),
+      waitForTurn(store, this.prefix, this.createRevision, either),
     ).catch((error: unknown) => {
       if (!woken.aborted || signal.aborted) throw error;
     });
     // Nothing is ahead of a deleted key either.
-    const own = await client.get(this.key, { signal });
+    const own = await store.get(this.key, { signal });
     if (own?.createRevision !== this.createRevision) this.lose();
     this.lost.throwIfAborted();
     this.#isFirst = true;
@@ -115,11 +115,11 @@ export class QueueEntry {
 
   /** Watches the key, and settles once it is deleted or left, or the session has ended. */
   untilGone(): Promise<void> {
-    const { client, sessionEnded, persist } = this.#deps;
+    const { store, sessionEnded, persist } = this.#deps;
     const { key, createRevision } = this;
     const own = { minCreateRevision: createRevision, maxCreateRevision: createRevision };
     const follow = async (signal: AbortSignal) => {
-      for await (const kv of track(client, key, { ...own, signal }, true))
+      for await (const kv of track(store, key, { ...own, signal }, true))
         if (kv === undefined) return this.lose();
     };
     this.#gone ??= within({ signal: this.#ended.signal }, sessionEnded, (signal) =>

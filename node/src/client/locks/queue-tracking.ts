@@ -1,9 +1,9 @@
 // Follows the keys of a lock's or an election's queue with watches.
-import type { Client } from './client.ts';
-import { WatchCompactedError } from './errors.ts';
-import type { CallOptions } from './options.ts';
-import type { RangeOptions } from './requests.ts';
-import type { KeyValue } from './results.ts';
+import { WatchCompactedError } from '../errors.ts';
+import type { CallOptions } from '../options.ts';
+import type { RangeOptions } from '../requests.ts';
+import type { KeyValue } from '../results.ts';
+import type { QueueStore } from './queue-store.ts';
 
 /**
  * A live query for one key of a queue. Yields the selected key, or undefined if there is none, and
@@ -11,17 +11,17 @@ import type { KeyValue } from './results.ts';
  * @param noPut ignores new keys and values
  */
 export async function* track(
-  client: Client,
+  store: QueueStore,
   prefix: string,
   query: RangeOptions & CallOptions,
   noPut = false,
 ): AsyncGenerator<KeyValue | undefined, void, void> {
   const { signal } = query;
   select: for (;;) {
-    const { kvs, revision } = await client.range(prefix, { ...query, prefix: true, limit: 1 });
+    const { kvs, revision } = await store.range(prefix, { ...query, prefix: true, limit: 1 });
     const [selected] = kvs;
     yield selected;
-    const watch = client.watch(selected?.key ?? prefix, {
+    const watch = store.watch(selected?.key ?? prefix, {
       prefix: selected === undefined,
       startRevision: revision + 1,
       noPut,
@@ -47,7 +47,7 @@ export async function* track(
  * would make every waiter read the queue at each release.
  */
 export async function waitForTurn(
-  client: Client,
+  store: QueueStore,
   prefix: string,
   createRevision: number,
   signal: AbortSignal,
@@ -55,7 +55,7 @@ export async function waitForTurn(
   const sort = { by: 'create', order: 'descend' } as const;
   const query = { sort, maxCreateRevision: createRevision - 1, signal };
   for (;;) {
-    for await (const ahead of track(client, prefix, query, true)) if (ahead === undefined) return;
+    for await (const ahead of track(store, prefix, query, true)) if (ahead === undefined) return;
     signal.throwIfAborted();
   }
 }

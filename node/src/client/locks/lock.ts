@@ -1,10 +1,10 @@
 // Mutual exclusion between tasks and sessions, compatible with etcd's client and its Lock service.
-import { check } from './arguments.ts';
-import type { CallOptions } from './options.ts';
+import { check } from '../arguments.ts';
+import type { CallOptions } from '../options.ts';
 import type { QueueEntry } from './queue-entry.ts';
 import type { Session } from './session.ts';
-import { compare } from './txn.ts';
-import type { Compare } from '../wire/gen/rpc.ts';
+import { compare } from '../txn.ts';
+import type { Compare } from '../../wire/gen/rpc.ts';
 
 /** A lock held by a session. */
 export interface HeldLock extends AsyncDisposable {

@@ -2,12 +2,12 @@
 //
 // A restore that keeps the cluster ID does not end the session. It can delete the key of a holder,
 // bring back a key that the session has released, and leave a watch at a revision that never comes.
-import { isEtcdError } from '../base/errors.ts';
-import type { Client } from './client.ts';
-import type { Lease } from './lease.ts';
-import type { CallOptions } from './options.ts';
+import { isEtcdError } from '../../base/errors.ts';
+import type { Lease } from '../lease.ts';
+import type { CallOptions } from '../options.ts';
 import type { QueueEntry } from './queue-entry.ts';
-import { op } from './txn.ts';
+import { op } from '../txn.ts';
+import type { QueueStore } from './queue-store.ts';
 
 /** Each key takes up to two operations, of the 128 that servers allow by default. */
 const KEYS_PER_REQUEST = 32;
@@ -22,7 +22,7 @@ interface Queues {
 }
 
 export class QueueAudit {
-  readonly #client: Client;
+  readonly #store: QueueStore;
   readonly #lease: Lease;
   readonly #queues: Queues;
   /**
@@ -33,8 +33,8 @@ export class QueueAudit {
   #keysPerRequest = KEYS_PER_REQUEST;
   #isRunning = false;
 
-  constructor(client: Client, lease: Lease, queues: Queues) {
-    this.#client = client;
+  constructor(store: QueueStore, lease: Lease, queues: Queues) {
+    this.#store = store;
     this.#lease = lease;
     this.#queues = queues;
     lease.on('renewed', () => void this.#run());
@@ -79,7 +79,7 @@ export class QueueAudit {
 
   /** The remembered keys that exist. Empty if the request fails. */
   async #stored(options: CallOptions): Promise<string[]> {
-    const { keys } = await this.#client.leases
+    const { keys } = await this.#store.leases
       .timeToLive(this.#lease, { ...options, keys: true })
       .catch(() => ({ keys: [] }));
     return keys.map((key) => Buffer.from(key).toString()).filter((key) => this.#used.has(key));
@@ -95,7 +95,7 @@ export class QueueAudit {
       op.get(key, { keysOnly: true }),
       ...(entry === undefined ? [] : [olderThan(entry)]),
     ]);
-    const { results } = await this.#client
+    const { results } = await this.#store
       .txn()
       .thenDo(...reads)
       .commit(options);

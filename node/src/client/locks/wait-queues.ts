@@ -1,18 +1,18 @@
 // The wait queues of locks and elections. Each session has one key per queue, and keys are served
 // in order of creation.
-import { GrpcStatus } from '../base/errors.ts';
-import { check, checkOptions, warn } from './arguments.ts';
-import { deadlineExceeded, within } from './abort.ts';
-import type { Client } from './client.ts';
-import { statusOf } from './errors.ts';
-import type { Bytes } from './keys.ts';
-import type { Lease } from './lease.ts';
-import { LocalTurns } from './local-turns.ts';
-import type { CallOptions } from './options.ts';
+import { GrpcStatus } from '../../base/errors.ts';
+import { check, checkOptions, warn } from '../arguments.ts';
+import { deadlineExceeded, within } from '../abort.ts';
+import { statusOf } from '../errors.ts';
+import type { Bytes } from '../keys.ts';
+import type { Lease } from '../lease.ts';
+import { LocalTurns } from '../local-turns.ts';
+import type { CallOptions } from '../options.ts';
 import { QueueAudit } from './queue-audit.ts';
 import { QueueEntry } from './queue-entry.ts';
-import { backoffMs, mayReopen, pause } from './retry.ts';
-import { compare, op } from './txn.ts';
+import { backoffMs, mayReopen, pause } from '../retry.ts';
+import { compare, op } from '../txn.ts';
+import type { QueueStore } from './queue-store.ts';
 
 /**
  * A member without a leader holds a put for five seconds plus twice its election timeout, and may
@@ -30,7 +30,7 @@ const WARN_AFTER_MS = 60_000;
  * names a createRevision, so a delayed or repeated one cannot remove a later entry.
  */
 export class WaitQueues {
-  readonly #client: Client;
+  readonly #store: QueueStore;
   readonly #lease: Lease;
   readonly #turns = new LocalTurns();
   /** By key: the entry of the task that has the turn. */
@@ -41,11 +41,11 @@ export class WaitQueues {
   readonly #audit: QueueAudit;
 
   /** @param putsHeldMs delays after a failure at which to check whether the put was applied late */
-  constructor(client: Client, lease: Lease, putsHeldMs = PUTS_HELD_MS) {
-    this.#client = client;
+  constructor(store: QueueStore, lease: Lease, putsHeldMs = PUTS_HELD_MS) {
+    this.#store = store;
     this.#lease = lease;
     this.#putsHeldMs = putsHeldMs;
-    this.#audit = new QueueAudit(client, lease, {
+    this.#audit = new QueueAudit(store, lease, {
       entries: this.#entries,
       deleteUnused: async (key, createRevision) => {
         if (!this.#turns.isTaken(key)) await this.#delete(key, createRevision, {});
@@ -73,7 +73,7 @@ export class WaitQueues {
   async tryAcquire(prefix: string, options: CallOptions): Promise<QueueEntry | undefined> {
     checkOptions(options, []);
     const held = this.#entries.get(this.#keyOf(prefix));
-    if (held && (await this.#client.get(held.key, options))?.createRevision !== held.createRevision)
+    if (held && (await this.#store.get(held.key, options))?.createRevision !== held.createRevision)
       held.lose();
     if (this.#turns.isTaken(this.#keyOf(prefix))) return undefined;
     const entry = await within(options, this.#lease.signal, (signal) =>
@@ -101,7 +101,7 @@ export class WaitQueues {
       const entry: QueueEntry = new QueueEntry(
         { prefix, key, ...created },
         {
-          client: this.#client,
+          store: this.#store,
           sessionEnded: this.#lease.signal,
           persist: (attempt) => this.#persist(attempt),
           deleteKey: (route) => this.#delete(key, created.createRevision, route),
@@ -148,7 +148,7 @@ export class WaitQueues {
     const key = this.#keyOf(prefix);
     const first = op.get(prefix, { prefix: true, sort: { by: 'create' }, limit: 1 });
     for (;;) {
-      const result = await this.#client
+      const result = await this.#store
         .txn()
         .if(compare.missing(key))
         .thenDo(op.put(key, value, { lease: this.#lease.id }), first)
@@ -191,7 +191,7 @@ export class WaitQueues {
       try {
         return void (await attempt());
       } catch (error) {
-        if (!mayReopen(error, this.#client.endpoints.length)) throw error;
+        if (!mayReopen(error, this.#store.endpoints.length)) throw error;
       }
       await pause(backoffMs(attempts), this.#lease.signal);
     }
@@ -203,7 +203,7 @@ export class WaitQueues {
    * @returns the key's createRevision if it has another one, or else 0
    */
   async #delete(key: string, createRevision: number, options: CallOptions): Promise<number> {
-    const result = await this.#client
+    const result = await this.#store
       .txn()
       .if(compare.createRevision(key, '=', createRevision))
       .thenDo(op.delete(key))

@@ -1,14 +1,14 @@
 // Leader election between sessions, compatible with etcd's client and its Election service.
-import type { Compare } from '../wire/gen/rpc.ts';
-import { onAbort } from './abort.ts';
-import { check } from './arguments.ts';
-import type { Bytes } from './keys.ts';
-import type { CallOptions } from './options.ts';
-import type { KeyValue } from './results.ts';
+import type { Compare } from '../../wire/gen/rpc.ts';
+import { onAbort } from '../abort.ts';
+import { check } from '../arguments.ts';
+import type { Bytes } from '../keys.ts';
+import type { CallOptions } from '../options.ts';
+import type { KeyValue } from '../results.ts';
 import type { QueueEntry } from './queue-entry.ts';
 import { track } from './queue-tracking.ts';
 import type { Session } from './session.ts';
-import { compare, op } from './txn.ts';
+import { compare, op } from '../txn.ts';
 
 const OLDEST_FIRST = { by: 'create' } as const;
 

@@ -1,21 +1,21 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { GrpcStatus } from '../base/errors.ts';
-import { Event, EventType, KeyValue } from '../wire/gen/kv.ts';
+import { GrpcStatus } from '../../base/errors.ts';
+import { Event, EventType, KeyValue } from '../../wire/gen/kv.ts';
 import {
   KVService,
   LeaseService,
   ResponseHeader,
   WatchResponse,
   type TxnRequest,
-} from '../wire/gen/rpc.ts';
-import { Client } from './client.ts';
+} from '../../wire/gen/rpc.ts';
+import { Client } from '../client.ts';
 import { Election } from './election.ts';
 import { Mutex } from './lock.ts';
-import type { CallOptions } from './options.ts';
+import type { CallOptions } from '../options.ts';
 import { WaitQueues } from './wait-queues.ts';
 import type { Session } from './session.ts';
-import { FakeServer, Failure } from './testing/fake-server.ts';
-import { FakeStore } from './testing/fake-store.ts';
+import { FakeServer, Failure } from '../testing/fake-server.ts';
+import { FakeStore } from '../testing/fake-store.ts';
 
 let server: FakeServer;
 let client: Client;

@@ -1,8 +1,8 @@
 // A session is a lease that represents a live client. Locks and elections build on it.
-import { checkOptions } from './arguments.ts';
-import type { Client } from './client.ts';
-import { unlessExpired, type Lease } from './lease.ts';
-import type { CallOptions } from './options.ts';
+import { checkOptions } from '../arguments.ts';
+import type { Client } from '../client.ts';
+import { unlessExpired, type Lease } from '../lease.ts';
+import type { CallOptions } from '../options.ts';
 import { WaitQueues } from './wait-queues.ts';
 
 const DEFAULT_TTL_SECONDS = 60;

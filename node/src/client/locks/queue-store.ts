@@ -1,0 +1,11 @@
+// The part of a client that the queues use. Keys are relative to the client's namespace.
+import type { KvClient } from '../kv.ts';
+import type { Bytes } from '../keys.ts';
+import type { LeaseClient } from '../lease.ts';
+import type { Watch, WatchOptions } from '../watch.ts';
+
+export interface QueueStore extends Pick<KvClient, 'get' | 'range' | 'txn'> {
+  readonly endpoints: readonly string[];
+  readonly leases: Pick<LeaseClient, 'timeToLive'>;
+  watch(key: Bytes, options: WatchOptions): Watch;
+}
