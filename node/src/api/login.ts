@@ -14,8 +14,7 @@ export interface AuthDependencies {
   readonly passwords: {
     /**
      * Returns a base64 bcrypt hash.
-     * @throws StatusError if the password is too long, EtcdError
-     * RequestTooManyRequests
+     * @throws StatusError if the password is too long, EtcdError RequestTooManyRequests
      */
     hash(password: string, caller: CallContext): Promise<string>;
     /** @throws EtcdError RequestTooManyRequests */

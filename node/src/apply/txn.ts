@@ -103,8 +103,7 @@ export function executeReadOnlyTxn(
 
 /**
  * Returns the ranges in the chosen branch of a read-only transaction.
- * @throws EtcdError as
- * executing it would
+ * @throws EtcdError as executing it would
  */
 export function decideReads(
   store: ReadView,

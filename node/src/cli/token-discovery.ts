@@ -11,8 +11,7 @@ const LAST_RETRY_MS = 60_000;
 
 /**
  * Resolves when all members have registered.
- * @throws Error if no cluster size is configured or the
- * cluster is already full
+ * @throws Error if no cluster size is configured or the cluster is already full
  */
 export const joinByToken: Discover = async (config, { id, self }, logger) => {
   using client = clientOf(config);

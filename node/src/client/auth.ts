@@ -54,8 +54,7 @@ export class AuthClient {
 
   /**
    * A user without a password can authenticate only with a certificate.
-   * @throws EtcdError
-   * UserAlreadyExist, UserEmpty
+   * @throws EtcdError UserAlreadyExist, UserEmpty
    */
   addUser(name: string, password?: string, options?: CallOptions): Promise<Header> {
     const request = {
@@ -144,8 +143,7 @@ export class AuthClient {
 
   /**
    * Revokes the permission that was granted for exactly this range.
-   * @throws EtcdError
-   * PermissionNotGranted
+   * @throws EtcdError PermissionNotGranted
    */
   revokePermission(
     role: string,

@@ -83,8 +83,7 @@ export class Client extends KvClient implements Disposable {
 
   /**
    * Connects on the first call.
-   * @throws TypeError for an invalid endpoint, or Error for an
-   * unreadable certificate file
+   * @throws TypeError for an invalid endpoint, or Error for an unreadable certificate file
    */
   constructor(options: ClientOptions);
   /** @internal */

@@ -60,8 +60,7 @@ export class ClusterClient {
 
   /**
    * Adds a non-voting member that can be promoted later.
-   * @throws EtcdError TooManyLearners, or the
-   * same errors as `add`
+   * @throws EtcdError TooManyLearners, or the same errors as `add`
    */
   addLearner(peerUrls: readonly string[], options: CallOptions = {}): Promise<MemberAddResult> {
     return this.#add(peerUrls, true, options);
@@ -69,8 +68,7 @@ export class ClusterClient {
 
   /**
    * Promotes a learner to a voting member.
-   * @throws EtcdError LearnerNotReady (until it has caught
-   * up), MemberNotLearner, MemberNotFound
+   * @throws EtcdError LearnerNotReady (until it has caught up), MemberNotLearner, MemberNotFound
    */
   async promote(id: bigint, options: CallOptions = {}): Promise<MembersResult> {
     const call = { ...options, retry: 'once' } as const;
@@ -93,8 +91,7 @@ export class ClusterClient {
 
   /**
    * Permanently removes a member.
-   * @throws EtcdError MemberNotFound, Unhealthy,
-   * MemberNotEnoughStarted
+   * @throws EtcdError MemberNotFound, Unhealthy, MemberNotEnoughStarted
    */
   async remove(id: bigint, options: CallOptions = {}): Promise<MembersResult> {
     const call = { ...options, retry: 'once' } as const;

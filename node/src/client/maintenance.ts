@@ -86,8 +86,7 @@ export class MaintenanceClient {
 
   /**
    * Hashes a member's store at `revision`, by default the latest.
-   * @throws EtcdError Compacted,
-   * FutureRev
+   * @throws EtcdError Compacted, FutureRev
    */
   async hashKv(
     endpoint: string,
@@ -156,8 +155,7 @@ export class MaintenanceClient {
 
   /**
    * Returns the client's endpoint that belongs to the leader.
-   * @throws StatusError Unavailable if
-   * there is none
+   * @throws StatusError Unavailable if there is none
    */
   async leaderEndpoint(options: MemberCallOptions = {}): Promise<string> {
     checkOptions(options);

@@ -17,8 +17,7 @@ interface LocalState {
 
 /**
  * Returns undefined if the directory has no cluster.
- * @throws Error if the state file
- * is corrupt
+ * @throws Error if the state file is corrupt
  */
 export async function localCluster(directory: string): Promise<ClusterAccess | undefined> {
   const root = join(directory, '.binnacle');

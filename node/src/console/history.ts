@@ -17,8 +17,7 @@ const PROGRESS_INTERVAL_MS = 250;
 
 /**
  * Yields versions newest first, back to the key's creation or the last compaction.
- * @param before 0
- * means the latest revision
+ * @param before 0 means the latest revision
  */
 export async function* versionsOf(
   reads: ClusterReads,

@@ -83,8 +83,7 @@ export async function previewDeletion(
 
 /**
  * Deletes the previewed keys, except those that another client has written since.
- * @param revision
- * the preview's revision
+ * @param revision the preview's revision
  */
 export async function* deleteEntries(
   client: Client,

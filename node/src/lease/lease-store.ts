@@ -19,8 +19,7 @@ export interface LeaseStore {
   sortedKeysInSteps(id: LeaseId): Steps<string[]>;
   /**
    * Like `revoke`. All deletions become visible together at the end.
-   * @param keys all of the lease's
-   * keys
+   * @param keys all of the lease's keys
    */
   revokeInSteps(id: LeaseId, keys: readonly string[]): Steps<void>;
   checkpoint(id: LeaseId, remainingTtlSeconds: number): void;

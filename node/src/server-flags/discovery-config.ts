@@ -7,8 +7,7 @@ export type DiscoveryConfig = Readonly<NonNullable<ReturnType<typeof discoveryCo
 
 /**
  * Returns undefined if discovery is not configured.
- * @throws ConfigError if only one of the token
- * and the endpoints is set
+ * @throws ConfigError if only one of the token and the endpoints is set
  */
 export function discoveryConfig(read: FlagReader) {
   const token = read.text('discovery-token');

@@ -67,8 +67,7 @@ async function visitRecords(
 
 /**
  * Merges the members' logs into one that starts at the first entry.
- * @throws Error if no member has
- * some entry
+ * @throws Error if no member has some entry
  */
 export function joinLogs(logs: readonly (readonly Entry[])[]): Entry[] {
   const byIndex = new Map(logs.flat().map((entry) => [entry.index, entry]));

@@ -36,8 +36,7 @@ async function lock(args: readonly string[], flags: Flags): Promise<void> {
 
 /**
  * Passes the lock to the command in the same variables as etcdctl.
- * @throws ExitError with the
- * command's exit code
+ * @throws ExitError with the command's exit code
  */
 async function runHolding(client: Client, key: string, command: readonly string[]): Promise<void> {
   const { revision } = await client.range(key);

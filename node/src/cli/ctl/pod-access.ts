@@ -25,8 +25,7 @@ export interface PodAccess {
 
 /**
  * Returns undefined outside a member's container.
- * @throws UsageError if the directory has no valid
- * policy
+ * @throws UsageError if the directory has no valid policy
  */
 export function podAccess(
   environment: Readonly<Record<string, string | undefined>> = process.env,

@@ -76,8 +76,7 @@ function podOf(flags: Flags): PodAccess | undefined {
 
 /**
  * Returns the endpoints as given, because they appear in the output.
- * @throws UsageError if there
- * are none
+ * @throws UsageError if there are none
  */
 export async function endpointsOf(flags: Flags): Promise<string[]> {
   const ofPod = podOf(flags);

@@ -153,8 +153,7 @@ async function follow(
 
 /**
  * Reads commands until interrupted.
- * @throws InputError at end of input, or the failure of a watch's
- * command
+ * @throws InputError at end of input, or the failure of a watch's command
  */
 async function watchLines(flags: Flags, client: Client, signal: AbortSignal): Promise<void> {
   const { promise: failed, reject: fail } = Promise.withResolvers<never>();

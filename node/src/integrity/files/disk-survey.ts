@@ -77,8 +77,7 @@ interface Ids {
 
 /**
  * Reads the membership from the database at `path`. It is empty if the file does not exist.
- * @throws
- * BackendCorruptError
+ * @throws BackendCorruptError
  */
 export async function surveyMembership(
   { world, logger }: SurveyDeps,

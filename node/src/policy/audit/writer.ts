@@ -127,8 +127,7 @@ export class AuditWriter {
 
   /**
    * Resolves once all added records are written.
-   * @throws Error if the write fails; it is still
-   * retried
+   * @throws Error if the write fails; it is still retried
    */
   settled(): Promise<void> {
     this.next ??= Promise.withResolvers();

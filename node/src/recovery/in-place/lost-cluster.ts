@@ -97,8 +97,7 @@ export class LostClusterRestore {
 
   /**
    * Read-only. Returns undefined if members are running.
-   * @throws Error if a volume may still have
-   * data
+   * @throws Error if a volume may still have data
    */
   async detect(allowAbsent: boolean): Promise<LostCluster | undefined> {
     const deadlineMs = performance.now() + DNS_WAIT_MS;

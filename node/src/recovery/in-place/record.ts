@@ -36,8 +36,7 @@ export class RestoreRecord {
 
   /**
    * Returns the highest generation ever requested, or 0 if there is no ConfigMap.
-   * @throws
-   * BackupError Source
+   * @throws BackupError Source
    */
   async generation(): Promise<number> {
     try {

@@ -39,8 +39,7 @@ export interface SafetyOptions {
 
 /**
  * Returns the write hold, which starts before the backup.
- * @throws BackupError, after releasing the
- * hold
+ * @throws BackupError, after releasing the hold
  */
 export async function saveForSafety(
   plan: RestorePlan,

@@ -198,8 +198,7 @@ export function planAdoption(survey: PodSurvey): PodPlan {
 
 /**
  * As `planForPods`, without `--adopt`. Copied volumes are ignored.
- * @throws Error if all volumes are
- * copies
+ * @throws Error if all volumes are copies
  */
 export function planOwnRecovery(survey: PodSurvey, force: boolean): PodPlan {
   const own = survey.disks.filter(({ copiedFrom }) => copiedFrom === undefined);
@@ -220,8 +219,7 @@ function isAboutToBegin(record: ClusterRecord | undefined, disks: readonly PodDi
 
 /**
  * Data that never served clients is a last resort, because better data may still come back.
- * @throws
- * Error
+ * @throws Error
  */
 function eligibleDisks(
   disks: readonly PodDisk[],
@@ -246,8 +244,7 @@ function eligibleDisks(
 
 /**
  * Members act on the request within 30 seconds.
- * @throws KubernetesError, or Error if another
- * operator made a request first
+ * @throws KubernetesError, or Error if another operator made a request first
  */
 export async function requestRecovery(
   api: KubernetesApi,

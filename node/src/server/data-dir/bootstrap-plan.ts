@@ -72,8 +72,7 @@ export type ClusterPlan = Pick<ServerConfig, 'name' | 'initialClusterToken' | 'a
 
 /**
  * Builds the cluster that `--initial-cluster` describes.
- * @throws ConfigError if this member is not
- * part of it
+ * @throws ConfigError if this member is not part of it
  */
 export function plannedCluster(
   plan: ClusterPlan,

@@ -125,8 +125,7 @@ export class MemoryGuard {
   }
 
   /**
-   * A rejection reveals whether keys exist, so the caller needs permission
-   * to see it.
+   * A rejection reveals whether keys exist, so the caller needs permission to see it.
    */
   private checkPermission(request: Request, caller: Identity): void {
     const { auth, leaseTable } = this.state;

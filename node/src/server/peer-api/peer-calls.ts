@@ -78,8 +78,7 @@ export class PeerCalls {
 
   /**
    * Fetches a peer's report on the member `about`, for the stale-disk check.
-   * @throws Error if the
-   * peer is unreachable or not ready
+   * @throws Error if the peer is unreachable or not ready
    */
   async peerReport(member: ClusterMember, clusterId: ClusterId, about: MemberId): Promise<Reply> {
     const request = { ...PROBE, suffix: formatId(about) };
@@ -146,8 +145,7 @@ export class PeerCalls {
 
   /**
    * Returns the new TTL in seconds.
-   * @throws EtcdError LeaseNotFound; Error if the leader is
-   * unreachable
+   * @throws EtcdError LeaseNotFound; Error if the leader is unreachable
    */
   async renewLease(leader: ClusterMember, id: LeaseId): Promise<number> {
     const body = encode(LeaseKeepAliveRequest, { id });

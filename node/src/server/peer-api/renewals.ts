@@ -42,8 +42,7 @@ export class Renewals {
 
   /**
    * Returns the TTL in seconds after the renewal.
-   * @throws EtcdError LeaseNotFound; Error if the
-   * leader is unreachable
+   * @throws EtcdError LeaseNotFound; Error if the leader is unreachable
    */
   renew(leader: ClusterMember, id: LeaseId): Promise<number> {
     const queue = this.queueFor(leader);

@@ -182,8 +182,7 @@ export class MvccStore {
 
   /**
    * Counts keys at a revision (0 for the latest) without reading them.
-   * @throws EtcdError Compacted,
-   * FutureRev
+   * @throws EtcdError Compacted, FutureRev
    */
   count(key: Uint8Array, rangeEnd: Uint8Array | undefined, revision = 0): number {
     return this.range(key, rangeEnd, { revision, countOnly: true, isPart: true }).count;

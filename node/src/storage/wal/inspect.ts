@@ -17,8 +17,7 @@ import {
 
 /**
  * Reads only the first segment's metadata, which identifies the member.
- * @throws WalCorruptError,
- * WalMismatchError
+ * @throws WalCorruptError, WalMismatchError
  */
 export async function readMetadata(
   disk: Disk,
