@@ -14,9 +14,13 @@ const ENTRY_OVERHEAD_BYTES = 16;
 export class Log {
   /** The entry before the first one in memory. */
   base: EntryId;
+  /** A follower acknowledges, and a leader counts for itself, no entry after this index. */
   durable: number;
+  /** Promises nothing to other members: a crash can lose the entries after `durable`. */
   written: number;
+  /** May exceed `durable`, because a quorum has the entries. */
   applied: number;
+  /** May be sent to followers at once. It need not be durable: any leader can recompute it. */
   committed: number;
   private entries: Entry[] = [];
   /** Running totals of the sizes: one for `base`, and one for each entry. */

@@ -68,7 +68,9 @@ export interface JoinedList extends Members {
 
 export interface ReplicaOptions {
   readonly id: MemberId;
+  /** As it was read from disk. The replica treats every entry in it as durable. */
   readonly log: Log;
+  /** As it was read from disk. A vote that is missing here could be granted twice. */
   readonly hardState: Pick<HardState, 'term' | 'vote'>;
   /** As of the last entry in the database. */
   readonly members: Members;

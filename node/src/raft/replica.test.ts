@@ -1,6 +1,7 @@
 // What the replica adds to Raft. test/simulation/rules and test/simulation/search check its safety.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { NO_MEMBER } from '../base/index.ts';
 import { Entry, MessageType, type Message } from '../wire/gen/raft.ts';
 import { Group } from './testing.ts';
 
@@ -19,11 +20,17 @@ describe('deferral', () => {
     const sent: Message[] = [];
     group.delivers = (message) => sent.push(message) > 0;
     write(group);
-    expect(sent.map(({ to, entries }) => [to, entries.length])).toEqual([
-      [2n, 1],
-      [1n, 0],
-      [2n, 0],
-      [3n, 1],
+    const [leader, preferredFollower, otherFollower] = [1n, 2n, 3n];
+    const { MsgApp, MsgAppResp } = MessageType;
+    const theEntry = { type: MsgApp, entries: [{ index: 2 }], commit: 1 };
+    const acknowledgement = { type: MsgAppResp, index: 2 };
+    const theCommit = { type: MsgApp, entries: [], commit: 2 };
+    const entryAndCommit = { type: MsgApp, entries: [{ index: 2 }], commit: 2 };
+    expect(sent).toMatchObject([
+      { to: preferredFollower, ...theEntry },
+      { to: leader, ...acknowledgement },
+      { to: preferredFollower, ...theCommit },
+      { to: otherFollower, ...entryAndCommit },
     ]);
     expect(group.replicas.map(({ log }) => log.applied)).toEqual([2, 2, 2]);
   });
@@ -105,7 +112,8 @@ describe('a member whose disk hangs', () => {
       write(group, 1n, 2 ** 20);
       group.tick();
     }
-    expect([status.isBacklogFull, log.applied]).toEqual([true, 65]);
+    expect(status.isBacklogFull).toBe(true);
+    expect(log.applied).toBe(65);
     group.hungDisks.clear();
     group.tick(3);
     expect(log).toMatchObject({ applied: 101, durable: 101 });
@@ -119,7 +127,8 @@ describe('a leader that cannot commit', () => {
     group.delivers = without(3n);
     write(group);
     group.tick(100);
-    expect([group.member(1n).isLeader, group.member(2n).uncommittedTicks]).toEqual([true, 99]);
+    expect(group.member(1n).isLeader).toBe(true);
+    expect(group.member(2n).uncommittedTicks).toBe(99);
     group.hungDisks.clear();
     group.tick();
     expect(group.member(1n).log.committed).toBe(2);
@@ -130,7 +139,8 @@ describe('a leader that cannot commit', () => {
     group.hungDisks.add(2n).add(3n);
     write(group);
     group.tick(140);
-    expect([leadersOf(group), group.member(1n).status.term]).toEqual([[0n, 0n, 0n], 2]);
+    expect(leadersOf(group)).toEqual([NO_MEMBER, NO_MEMBER, NO_MEMBER]);
+    expect(group.member(1n).status.term).toBe(2);
     group.hungDisks.clear();
     group.tick(20);
     expect(group.member(2n).log.committed).toBe(3);
@@ -212,7 +222,8 @@ describe('a deposed leader whose uncommitted entries are older than the memory o
     const { group, leader, term } = diverged();
     group.delivers = ({ reject }) => !reject;
     group.tick(100);
-    expect([group.member(1n).status.term, leader.isLeader]).toEqual([term, true]);
+    expect(group.member(1n).status.term).toBe(term);
+    expect(leader.isLeader).toBe(true);
   });
 });
 

@@ -240,18 +240,22 @@ export class Replica {
 
   // Work that the server takes.
 
-  /** Call `finishWrite` when the write is durable. */
+  /** Call `finishWrite` when the write is durable. Until then, no other write starts. */
   startWrite(): DiskWrite | undefined {
     return this.state.startWrite();
   }
 
+  /** Call `flush` afterwards: it has the votes and acknowledgements that waited for this write. */
   finishWrite(): void {
     this.state.finishWrite();
     this.elections.leading?.advance();
     this.elections.tally();
   }
 
-  /** @param sendsDeferred also send the messages that are not urgent; see `hasDeferred` */
+  /**
+   * The messages can be sent at once, even while a write is in progress.
+   * @param sendsDeferred also send the messages that are not urgent; see `hasDeferred`
+   */
   flush(sendsDeferred = false): readonly Message[] {
     const { state } = this;
     state.assertConsistent();

@@ -8,12 +8,26 @@ import { DEFAULT_LIMITS, type Limits, type LinkState, type ReplicaOptions } from
 import { newMessage } from './protocol.ts';
 
 /**
- * The fields are written in this order and then synced. A write has a snapshot or entries, never
- * both.
+ * The server writes the fields in this order, syncs them, and then calls `finishWrite`. It need not
+ * hold back any message: the replica releases each one only when what it promises is durable.
  */
 export interface DiskWrite {
+  /**
+   * The leader's snapshot, which replaces the log. It must be durable before the follower
+   * acknowledges its index, and before it replaces the database.
+   */
   readonly snapshot: Snapshot | undefined;
+  /**
+   * Empty if there is a snapshot. The entries must be durable before a follower acknowledges them
+   * in a MsgAppResp, and before a leader counts its own copy toward the quorum. A leader's MsgApp
+   * does not wait for them, nor does applying entries that a quorum has committed.
+   */
   readonly entries: readonly Entry[];
+  /**
+   * The term and the vote must be durable before a MsgVote, or a MsgVoteResp that grants the vote.
+   * The term must be durable before entries are acknowledged. Pre-votes do not wait. No message
+   * waits for `commit`, which may lag, and never exceeds the last entry of this write.
+   */
   readonly hardState: HardState;
 }
 
@@ -26,7 +40,9 @@ export class State {
   readonly log: Log;
   readonly gate: HistoryGate;
   readonly join: Join;
+  /** May be ahead of the disk. A message that relies on it waits for `isTermDurable`. */
   term: number;
+  /** May be ahead of the disk. It is requested or granted only once `isVoteDurable`. */
   vote: MemberId;
   voters: ReadonlySet<MemberId>;
   learners: ReadonlySet<MemberId>;
@@ -36,10 +52,12 @@ export class State {
   writeTicks = 0;
   /** The ticks for which the log has had uncommitted entries without any being committed. */
   uncommittedTicks = 0;
-  /** The messages of the next flush. */
+  /** The messages of the next flush. A message is added only when it is safe to send at once. */
   outbox: Message[] = [];
   private committedAtTick = 0;
+  /** What a restart would find. */
   private onDisk: Pick<HardState, 'term' | 'vote'>;
+  /** The hard state of the write in progress, which a restart may or may not find. */
   private writing: HardState | undefined = undefined;
 
   constructor(options: ReplicaOptions) {

@@ -68,7 +68,8 @@ describe('a leader appends a fenced batch', () => {
     else track(subject.member.proposeAsLeader({ leaseRevoke: { id: 1n } }));
     await subject.deliver(B, 'MsgAppResp', { term: 3 });
     await (await elect(subject)).forMs(100);
-    expect([subject.member.isLeader, subject.stored.lastIndex]).toEqual([true, 5]);
+    expect(subject.member.isLeader).toBe(true);
+    expect(subject.stored.lastIndex).toBe(5);
   });
 });
 
@@ -96,7 +97,8 @@ describe('a forwarded write', () => {
     const { subject, outcome, write } = await withForwardedWrite();
     await subject.deliver(A, 'MsgApp', append(2, [4, 2], [write], 4));
     await subject.deliver(B, 'MsgApp', append(3, [5, 2], [EMPTY], 6), 200);
-    expect([proposalsTo(subject, B), outcome.state]).toEqual([[], 'done']);
+    expect(proposalsTo(subject, B)).toEqual([]);
+    expect(outcome.state).toBe('done');
   });
 
   test('is not when the first entry of its own term is applied', async () => {
@@ -115,7 +117,8 @@ describe('a forwarded write', () => {
     track(subject.member.propose(putRequest('x')));
     await subject.forMs();
     await subject.deliver(B, 'MsgApp', { ...append(5, [5, 3], [], 5), ...FENCING });
-    expect([subject.member.raft().appliedIndex, proposalsTo(subject, B)]).toEqual([5, []]);
+    expect(subject.member.raft().appliedIndex).toBe(5);
+    expect(proposalsTo(subject, B)).toEqual([]);
   });
 
   test('is not if it was applied, and its response waits for the NOSPACE alarm', async () => {
@@ -136,7 +139,8 @@ describe('a forwarded write', () => {
       return proposalsTo(subject, A).length;
     };
     const count = await heartbeats(31);
-    expect([count > 1, await heartbeats(100)]).toEqual([true, count]);
+    expect(count).toBeGreaterThan(1);
+    expect(await heartbeats(100)).toBe(count);
   });
 
   test.each([2, 3])('is not after a snapshot of term %i, which may contain it', async (term) => {
@@ -145,13 +149,15 @@ describe('a forwarded write', () => {
     await subject.deliver(A, 'MsgSnap', snapshot, 100);
     await subject.deliver(B, 'MsgApp', append(4, [6, term], [EMPTY], 7), 400);
     expect(subject.member.raft().appliedIndex).toBe(7);
-    expect([only(subject.sent, 'MsgProp').length, outcome.state]).toEqual([1, 'failed']);
+    expect(only(subject.sent, 'MsgProp').length).toBe(1);
+    expect(outcome.state).toBe('failed');
   });
 
   test('is not if it went to etcd', async () => {
     const { subject, outcome } = await withForwardedWrite({});
     await subject.deliver(B, 'MsgApp', { ...append(3, [4, 2], [EMPTY], 5), ...FENCING }, 400);
-    expect([proposalsTo(subject, B), outcome.state]).toEqual([[], 'failed']);
+    expect(proposalsTo(subject, B)).toEqual([]);
+    expect(outcome.state).toBe('failed');
   });
 
   test('nor if only its second attempt did', async () => {

@@ -154,7 +154,8 @@ describe('a member whose database is ahead of its log', () => {
     const subject = await ahead();
     serve(subject);
     await subject.deliver(A, 'MsgSnap', await offerSnapshot(subject, 2, [put('x')]), 100);
-    expect([subject.member.store.revision, subject.stored.snapshotIndex]).toEqual([3, 0]);
+    expect(subject.member.store.revision).toBe(3);
+    expect(subject.stored.snapshotIndex).toBe(0);
   });
 
   test("exits if the cluster's read index stays below it", async () => {

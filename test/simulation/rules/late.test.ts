@@ -49,7 +49,8 @@ describe('a vote', () => {
   test('is not requested by a sole voter on the list of a stale disk', () => {
     const members = { voters: [SELF], learners: [] };
     const replica = replicaWith({ members, diskCheck: { peers: [A], timeoutTicks: undefined } });
-    expect([campaignsIn(tick(replica, 50)), replica.status.term]).toEqual([[], 2]);
+    expect(campaignsIn(tick(replica, 50))).toEqual([]);
+    expect(replica.status.term).toBe(2);
   });
 });
 
@@ -109,7 +110,8 @@ describe('a leader that has committed more than it has applied', () => {
       tell(replica, A, 'MsgAppResp', { term: 3, index: replica.log.lastIndex });
       return replica.log.at(replica.log.committed)!.type === EntryType.EntryConfChange;
     };
-    expect([change('c'), change('d')]).toEqual([true, false]);
+    expect(change('c')).toBe(true);
+    expect(change('d')).toBe(false);
     replica.appliedTo(6);
     expect(change('d')).toBe(true);
   });
@@ -123,6 +125,7 @@ describe('a leader that has committed more than it has applied', () => {
   test('takes nothing from another leader of its term', () => {
     const replica = leading();
     tell(replica, B, 'MsgApp', append(3, [5, 3], [EMPTY], 6));
-    expect([replica.isLeader, replica.log.lastIndex]).toEqual([true, 5]);
+    expect(replica.isLeader).toBe(true);
+    expect(replica.log.lastIndex).toBe(5);
   });
 });

@@ -68,7 +68,8 @@ describe('a leader', () => {
       track(timekeeper.poll());
       await respondLate(subject, 40);
     }
-    expect([renewal.state, subject.stored.lastIndex]).toEqual(['done', 5]);
+    expect(renewal.state).toBe('done');
+    expect(subject.stored.lastIndex).toBe(5);
   });
 
   test('does not count itself as confirmed by its successor', async () => {

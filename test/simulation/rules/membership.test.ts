@@ -158,7 +158,8 @@ describe('after a removal', () => {
     await subject.deliver(A, 'MsgAppResp', { term: 2, index: 4 });
     const read = track(subject.member.linearizableRead());
     await subject.deliver(A, 'MsgProp', carrying(put('y')), 300);
-    expect([subject.commitIndex, subject.stored.lastIndex]).toEqual([4, 5]);
+    expect(subject.commitIndex).toBe(4);
+    expect(subject.stored.lastIndex).toBe(5);
     expect(read.state).not.toBe('done');
   });
 });
@@ -177,7 +178,8 @@ describe('senders', () => {
     for (const from of [B, D])
       for (const kind of ['MsgAppResp', 'MsgHeartbeatResp', 'MsgVoteResp'] as const)
         await subject.deliver(from, kind, { term: 9 });
-    expect([subject.member.isLeader, subject.stored.term]).toEqual([true, 2]);
+    expect(subject.member.isLeader).toBe(true);
+    expect(subject.stored.term).toBe(2);
   });
 
   test('local message types are dropped with their term', async () => {
@@ -192,7 +194,8 @@ describe('senders', () => {
     ] as const;
     for (const kind of kinds)
       for (const term of [0, 9]) expect(await subject.deliver(B, kind, { term }, 5)).toEqual([]);
-    expect([subject.member.leader, subject.stored.term]).toEqual([A, 2]);
+    expect(subject.member.leader).toBe(A);
+    expect(subject.stored.term).toBe(2);
   });
 });
 
@@ -202,7 +205,8 @@ describe('the bootstrap entries', () => {
     await subject.open();
     await subject.forMs(1_000, () => subject.member.raft().appliedIndex > 0);
     const { entries, term, commit } = subject.stored;
-    expect([term, commit]).toEqual([1, 3]);
+    expect(term).toBe(1);
+    expect(commit).toBe(3);
     expect(entries).toMatchObject(Array(3).fill({ term: 1, type: EntryType.EntryConfChange }));
     const ids = entries.map(({ data }) => decode(ConfChange, data).nodeId);
     // etcd orders them by ID and released versions do not, so no member may rely on the order.

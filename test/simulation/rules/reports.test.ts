@@ -84,7 +84,8 @@ describe('a starting member waits for', () => {
   test('every voter, and not only a quorum', () => {
     const replica = starting(undefined, [SELF, A, B, C, D]);
     for (const id of [A, A, SELF, B, C]) report(replica, id);
-    expect([campaignsIn(tick(replica, 100)), votesFor(replica, 9, 2)]).toEqual([[], false]);
+    expect(campaignsIn(tick(replica, 100))).toEqual([]);
+    expect(votesFor(replica, 9, 2)).toBe(false);
     expect(tell(replica, A, 'MsgHeartbeat', { term: 2 })).toEqual([]);
     expect(votesFor(report(replica, D), 9, 2)).toBe(true);
   });
@@ -148,7 +149,8 @@ describe('after the check, a member', () => {
       const mayBeCommitted = id === reporter ? { index: 6, term: 3 } : { index: 8, term: 2 };
       report(replica, id, { term: 3, mayBeCommitted });
     }
-    expect([votesFor(replica, 9, 2), votesFor(replica, 5, 3)]).toEqual([false, false]);
+    expect(votesFor(replica, 9, 2)).toBe(false);
+    expect(votesFor(replica, 5, 3)).toBe(false);
     expect(votesFor(replica, 6, 3)).toBe(true);
     expect(campaignsIn(tick(replica, 200))).toEqual([]);
     const { term } = replica.status;
@@ -164,7 +166,8 @@ describe('after the check, a member', () => {
     tick(replica, 29);
     expect(votesFor(replica, 7, 2)).toBe(false);
     expect(campaignsIn(tick(replica, 200))).toEqual([]);
-    expect([votesFor(replica, 5, 2), votesFor(replica, 6, 2)]).toEqual([false, true]);
+    expect(votesFor(replica, 5, 2)).toBe(false);
+    expect(votesFor(replica, 6, 2)).toBe(true);
   });
 
   test('gives up on nothing if its disk is proved to be stale', () => {
@@ -175,7 +178,8 @@ describe('after the check, a member', () => {
     );
     sync(replica);
     tick(replica, 200);
-    expect([votesFor(replica, 7, 2), votesFor(replica, 8, 2)]).toEqual([false, true]);
+    expect(votesFor(replica, 7, 2)).toBe(false);
+    expect(votesFor(replica, 8, 2)).toBe(true);
   });
 });
 
@@ -184,10 +188,12 @@ test('a heartbeat that proves a loss limits votes and campaigns too', () => {
   tell(replica, A, 'MsgHeartbeat', { term: 2, commit: 6 });
   sync(replica);
   expect(campaignsIn(tick(replica, 100))).toEqual([]);
-  expect([votesFor(replica, 5, 2), votesFor(replica, 6, 2)]).toEqual([false, true]);
+  expect(votesFor(replica, 5, 2)).toBe(false);
+  expect(votesFor(replica, 6, 2)).toBe(true);
   const { term } = replica.status;
   tell(replica, A, 'MsgHeartbeat', { term, commit: 8 });
-  expect([votesFor(replica, 7, term), votesFor(replica, 8, term)]).toEqual([false, true]);
+  expect(votesFor(replica, 7, term)).toBe(false);
+  expect(votesFor(replica, 8, term)).toBe(true);
 });
 
 test("an acknowledgement to an earlier term's leader proves no loss", () => {

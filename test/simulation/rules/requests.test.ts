@@ -114,7 +114,8 @@ describe('a read', () => {
     await subject.deliver(A, 'MsgHeartbeatResp', { term: 2 });
     expect(first.state).toBe('pending');
     for (const id of [A, B]) await subject.deliver(id, 'MsgHeartbeatResp', earlier);
-    expect([first.state, second.state]).toEqual(['done', 'pending']);
+    expect(first.state).toBe('done');
+    expect(second.state).toBe('pending');
     await subject.deliver(A, 'MsgHeartbeatResp', await confirmation(subject));
     expect(second.state).toBe('done');
   });
@@ -128,7 +129,8 @@ describe('a read', () => {
     await subject.deliver(A, 'MsgReadIndexResp', { term: 2, index: 6, entries });
     expect(first.state).toBe('pending');
     await subject.deliver(A, 'MsgApp', append(2, [5, 2], [put('y')], 6));
-    expect([first.state, second.state]).toEqual(['done', 'pending']);
+    expect(first.state).toBe('done');
+    expect(second.state).toBe('pending');
   });
 
   test('that is unconfirmed does not outlive the leadership', async () => {
@@ -230,7 +232,8 @@ test('a response serves no read that began after its request', async () => {
   await heartbeats(subject, A, 2, 3);
   expect(only(subject.sent, 'MsgReadIndex').length).toBeGreaterThan(1);
   await subject.deliver(A, 'MsgReadIndexResp', { term: 2, index: 4, entries });
-  expect([first.state, second.state]).toEqual(['done', 'pending']);
+  expect(first.state).toBe('done');
+  expect(second.state).toBe('pending');
 });
 
 describe('a read on the only voter waits for', () => {

@@ -76,7 +76,8 @@ describe('at startup', () => {
     await subject.restart();
     await subject.next('MsgPreVote', C);
     await subject.deliver(A, 'MsgHeartbeat', { term: 2, commit: 6 });
-    expect([subject.member.raft().appliedIndex, subject.member.store.revision]).toEqual([6, 2]);
+    expect(subject.member.raft().appliedIndex).toBe(6);
+    expect(subject.member.store.revision).toBe(2);
   });
 
   test('a database that is ahead of the log limits votes until the log catches up', async () => {
@@ -117,7 +118,8 @@ describe('the stale-disk check', () => {
     report(subject, 3, 5);
     await subject.restart();
     await subject.deliver(A, 'MsgHeartbeat', { term: 3, commit: 5 });
-    expect([subject.member.leader, subject.commitIndex]).toEqual([A, 4]);
+    expect(subject.member.leader).toBe(A);
+    expect(subject.commitIndex).toBe(4);
   });
 });
 
@@ -163,7 +165,8 @@ describe('lost entries and other histories', () => {
     const subject = await withData();
     const context = Uint8Array.of(1, 2, 3, 4);
     const sent = await subject.deliver(B, 'MsgApp', { ...append(3, [5, 2], [EMPTY]), context });
-    expect([acknowledgementsIn(sent), subject.stored.lastIndex]).toEqual([[], 5]);
+    expect(acknowledgementsIn(sent)).toEqual([]);
+    expect(subject.stored.lastIndex).toBe(5);
   });
 
   test.each([

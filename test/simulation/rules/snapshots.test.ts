@@ -78,13 +78,15 @@ describe('a received snapshot', () => {
       INSTALL_MS,
     );
     expect(acknowledgementsIn(sent)).toMatchObject([{ index: 6 }]);
-    expect([subject.member.store.revision, subject.stored.snapshotIndex]).toEqual([3, 0]);
+    expect(subject.member.store.revision).toBe(3);
+    expect(subject.stored.snapshotIndex).toBe(0);
   });
 
   test('within the log only commits', async () => {
     const subject = await follower([put('x'), put('y')]);
     await subject.deliver(A, 'MsgSnap', await offerSnapshot(subject, 2, [put('x')]), INSTALL_MS);
-    expect([subject.commitIndex, subject.stored.snapshotIndex]).toEqual([5, 0]);
+    expect(subject.commitIndex).toBe(5);
+    expect(subject.stored.snapshotIndex).toBe(0);
     expect(await subject.next('MsgPreVote')).toMatchObject({ index: 6 });
   });
 

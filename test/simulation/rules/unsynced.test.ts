@@ -13,7 +13,8 @@ describe('a follower', () => {
     replica.startWrite();
     tell(replica, B, 'MsgApp', append(4, [4, 2], [EMPTY]));
     replica.finishWrite();
-    expect([replica.flush(true), replica.log.durable]).toEqual([[], 4]);
+    expect(replica.flush(true)).toEqual([]);
+    expect(replica.log.durable).toBe(4);
     expect(replica.startWrite()?.entries).toMatchObject([{ index: 5, term: 4 }]);
   });
 
@@ -43,10 +44,8 @@ describe('a follower', () => {
     tick(replica, 2);
     expect(tell(replica, A, 'MsgHeartbeat', { term: 2 })).toMatchObject([{ index: 0 }]);
     const sent = tell(replica, A, 'MsgHeartbeat', { term: 2, rejectHint: 1 });
-    expect([only(sent, 'MsgHeartbeatResp'), only(sent, 'MsgAppResp')]).toMatchObject([
-      [{ index: 5 }],
-      [],
-    ]);
+    expect(only(sent, 'MsgHeartbeatResp')).toMatchObject([{ index: 5 }]);
+    expect(only(sent, 'MsgAppResp')).toEqual([]);
   });
 
   test('with a stalled disk neither campaigns nor grants pre-votes', () => {
@@ -61,12 +60,14 @@ describe('a follower', () => {
   test('votes by its whole log, including what is not durable', () => {
     const replica = replicaWith();
     tell(replica, A, 'MsgApp', append(2, [4, 2], [EMPTY]));
-    expect([votesFor(replica, 4, 2), votesFor(replica, 5, 2)]).toEqual([false, true]);
+    expect(votesFor(replica, 4, 2)).toBe(false);
+    expect(votesFor(replica, 5, 2)).toBe(true);
   });
 
   test('votes for no log that cannot contain its committed entries', () => {
     const replica = replicaWith();
-    expect([votesFor(replica, 3, 3), votesFor(replica, 4, 3)]).toEqual([false, false]);
+    expect(votesFor(replica, 3, 3)).toBe(false);
+    expect(votesFor(replica, 4, 3)).toBe(false);
     expect(votesFor(replica, 5, 3)).toBe(true);
   });
 
@@ -102,7 +103,8 @@ describe('a follower', () => {
     const replica = replicaWith();
     tell(replica, A, 'MsgApp', append(2, [4, 2], [content], 5));
     tell(replica, A, 'MsgTimeoutNow', { term });
-    expect([campaignsIn(sync(replica)), replica.status.term]).toEqual([[], 2]);
+    expect(campaignsIn(sync(replica))).toEqual([]);
+    expect(replica.status.term).toBe(2);
   });
 });
 
@@ -140,7 +142,8 @@ describe('a leader', () => {
   ] as const)('commits nothing on %s', (_, kind, fields) => {
     const replica = lead(replicaWith());
     for (const id of [A, B]) tell(replica, id, kind, fields);
-    expect([replica.log.committed, replica.matchOf(A)]).toEqual([4, 0]);
+    expect(replica.log.committed).toBe(4);
+    expect(replica.matchOf(A)).toBe(0);
     tell(replica, A, 'MsgAppResp', { term: 3, index: 5 });
     expect(replica.log.committed).toBe(5);
   });
@@ -152,7 +155,8 @@ describe('a leader', () => {
     tell(replica, A, 'MsgAppResp', { term: 3, index: 6 });
     expect(replica.log.committed).toBe(5);
     tell(replica, B, 'MsgAppResp', { term: 3, index: 6 });
-    expect([replica.log.committed, replica.status.hardState.commit]).toEqual([6, 6]);
+    expect(replica.log.committed).toBe(6);
+    expect(replica.status.hardState.commit).toBe(6);
   });
 
   test('takes only the response to a later heartbeat of this term as a confirmation', () => {
@@ -181,7 +185,8 @@ describe('a leader', () => {
     tick(replica, 1);
     replica.startWrite();
     replica.finishWrite();
-    expect([replica.isLeader, replica.isSoleLeader]).toEqual([true, false]);
+    expect(replica.isLeader).toBe(true);
+    expect(replica.isSoleLeader).toBe(false);
     sync(replica);
     expect(replica.isSoleLeader).toBe(true);
     replica.setMembers({ voters: [SELF, A], learners: [] });
