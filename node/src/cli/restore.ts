@@ -21,7 +21,6 @@ import { restoreDefaults } from './kubeadm/defaults.ts';
 import { POLICY_FLAGS, checkUndo, modeOf, targetOf } from './restore/target.ts';
 import { printOutcome, terminalOperator } from './restore/terminal.ts';
 import { UsageError } from '../terminal/errors.ts';
-import { note } from '../terminal/progress.ts';
 import { soleCommand } from '../terminal/program.ts';
 
 /** The value from etcd's disaster recovery guide: more than a week at 1,500 writes per second. */
@@ -161,8 +160,9 @@ async function runRestore(args: readonly string[], flags: Flags): Promise<void> 
   const operator = terminalOperator(flags, wanted.time !== undefined, formerName);
   const outcome = await restore(request, operator);
   printOutcome(outcome);
+  // A pod's log can reorder two streams, so this advice uses the same one as the outcome.
   if (outcome.kind === 'in-place' && kit?.secondaryBackup !== undefined)
-    note(
-      'Take a secondary backup now, because a recovery from an older one could repeat revisions: kubectl binnacle backup --secondary',
+    process.stdout.write(
+      'Take a secondary backup now, because a recovery from an older one could repeat revisions: kubectl binnacle backup --secondary\n',
     );
 }
