@@ -156,10 +156,10 @@ export class Client extends KvClient implements Disposable {
 
   /**
    * Runs `work` as a serializable transaction, and returns its result. After a conflict, `work`
-   * runs again, so it must have no other effects. Transactions of this client that write the same
-   * key take turns. The timeout covers all runs and the wait. A `timeoutMs` or `signal` that is
-   * passed here also ends the call while `work` is waiting. Servers limit a transaction to 128
-   * reads and 128 writes by default.
+   * runs again, so it must have no other effects. Transactions of this client that both read and
+   * write the same key take turns. The timeout covers all runs and the wait. A `timeoutMs` or
+   * `signal` that is passed here also ends the call while `work` is waiting. Servers limit a
+   * transaction to 128 reads and 128 writes by default.
    * @throws what `work` throws, ConditionFailedError, the server's refusal, or UnknownOutcomeError.
    * Only after the last may something have been written.
    */

@@ -1,7 +1,9 @@
 // Runs a transaction's function until it commits.
 //
-// Calls of one client that write the same key take turns, because racing would cost a run for each
-// pair of them. The turns only save work: the commit's comparisons make a transaction serializable.
+// Calls of one client that both read and write the same key take turns, because racing would cost a
+// run for each pair of them. Calls that only read a key, or only write it, cannot make each other
+// conflict on it, so they stay concurrent. The turns only save work: the commit's comparisons make
+// a transaction serializable.
 import { GrpcStatus, StatusError } from '../base/errors.ts';
 import { MAX_TIMER_MS, onAbort } from './abort.ts';
 import type { KvClient } from './kv.ts';
@@ -16,6 +18,13 @@ import { Transaction, type Snapshot } from './transaction.ts';
  */
 const FIRST_TURN_MS = 250;
 const LONGEST_TURN_MS = 2_000;
+
+/**
+ * Other processes have no turns, so a call that keeps losing to them pauses, and leaves fewer calls
+ * to race. It pauses only once: a call that paused after every conflict would starve.
+ */
+const CONFLICTS_BEFORE_PAUSE = 4;
+const LONGEST_PAUSE_MS = 200;
 
 interface Deps {
   readonly client: KvClient;
@@ -75,9 +84,8 @@ export class TransactionRunner {
       // A call whose turn has expired must not queue again, or slow functions would never commit.
       if (!hasQueued) {
         hasQueued = true;
-        const awaited = await this.#takeTurns(tx.writtenKeys);
-        // The calls that were ahead have most likely changed these keys.
-        if (tx.readKeys.some((key) => awaited.has(key))) continue;
+        // The calls that were ahead have most likely changed what this run has read.
+        if (await this.#takeTurns(tx.updatedKeys)) continue;
       }
 
       // A conflict that returns the new values saves a round trip. So a call that has lost is
@@ -85,8 +93,10 @@ export class TransactionRunner {
       const conflict = await tx.commit(this.#conflicts > 0);
       if (conflict === undefined) return run.result;
       this.#conflicts++;
-      const awaited = await this.#takeTurns([...tx.readKeys, ...tx.writtenKeys]);
-      if (awaited.size === 0) snapshot = conflict.snapshot;
+      const backsOff = this.#conflicts === CONFLICTS_BEFORE_PAUSE;
+      if (backsOff) await pause(Math.random() * LONGEST_PAUSE_MS, this.#ended.signal);
+      const hasWaited = await this.#takeTurns(tx.updatedKeys);
+      if (!hasWaited && !backsOff) snapshot = conflict.snapshot;
     }
   }
 
@@ -115,23 +125,23 @@ export class TransactionRunner {
     }
   }
 
-  /** @returns the keys for which it had to wait */
-  async #takeTurns(keys: readonly string[]): Promise<Set<string>> {
-    const awaited = new Set<string>();
-    if (keys.every((key) => this.#held.has(key))) return awaited;
+  /** @returns whether it had to wait for another call */
+  async #takeTurns(keys: readonly string[]): Promise<boolean> {
+    if (keys.every((key) => this.#held.has(key))) return false;
     this.#passTurns();
     const { turns, prefix } = this.#deps;
     const namespace = Buffer.from(prefix).toString('latin1');
+    let hasWaited = false;
     // All calls take their keys in the same order, so none waits for a call that waits for it.
-    for (const key of [...new Set(keys)].sort()) {
-      if (turns.isTaken(namespace + key)) awaited.add(key);
+    for (const key of keys.toSorted()) {
+      hasWaited ||= turns.isTaken(namespace + key);
       this.#held.set(key, await turns.take(namespace + key, this.#ended.signal));
     }
     this.#turnTimer = setTimeout(() => {
       this.#passTurns();
       this.#turnMs = Math.min(2 * this.#turnMs, LONGEST_TURN_MS);
     }, this.#turnMs);
-    return awaited;
+    return hasWaited;
   }
 
   #passTurns(): void {

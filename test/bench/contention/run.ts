@@ -1,14 +1,18 @@
 /**
- * npm run bench:contention
+ * npm run bench:contention [-- --releases [--only REGEXP]]
  *
  * Ten processes increment one key, first with the STM of etcd's Go client and then with
  * `client.transaction`. It fails if a process of the second kind starves.
+ *
+ * With --releases, it compares the client with the last two releases instead, for five minutes.
  */
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { Client } from '../../../node/src/client/index.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { run } from '../../support/process.ts';
 import { buildGenerators, loadBinary } from '../lib/generator.ts';
+import { compareWithReleases } from './releases.ts';
 
 const PROCESSES = 10;
 const SECONDS = 15;
@@ -45,9 +49,8 @@ async function measure(name: string, [command = '', ...words]: readonly string[]
   return { commits, share };
 }
 
-await buildGenerators();
-const cluster = await startCluster();
-try {
+async function checkFairness(): Promise<void> {
+  await buildGenerators();
   const go = await measure("Go's STM", [loadBinary, 'counter']);
   const own = await measure('transaction', [
     process.execPath,
@@ -57,6 +60,15 @@ try {
   const isFair = own.share >= SMALLEST_SHARE;
   console.log(isFair ? '1 passed, 0 failed' : '0 passed, 1 failed');
   process.exitCode = isFair ? 0 : 1;
+}
+
+const { values } = parseArgs({
+  options: { releases: { type: 'boolean' }, only: { type: 'string', default: '' } },
+});
+const cluster = await startCluster();
+try {
+  if (values.releases) await compareWithReleases(cluster.endpoints[0]!, new RegExp(values.only));
+  else await checkFairness();
 } finally {
   await cluster.stop();
 }
