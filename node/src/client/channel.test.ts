@@ -128,7 +128,8 @@ describe("a canceled stream leaves nothing in grpc-js's retry buffer", () => {
   async function expectEmptyBuffer(): Promise<void> {
     await transport.unary(KVService.put, KVService.put.request.create(), { retry: 'once' });
     const channel = (await transport.pool.ready(Infinity)).channel.grpc.getChannel();
-    expect(channel).toHaveProperty('internalChannel.retryBufferTracker.allocatedPerCall.size', 0);
+    const size = 'internalChannel.retryBufferTracker.allocatedPerCall.size';
+    await vi.waitFor(() => expect(channel).toHaveProperty(size, 0), WAIT);
   }
 
   test.each([0, 3])('after the only watch, with %i more being created', async (pending) => {

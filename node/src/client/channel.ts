@@ -59,5 +59,5 @@ export class Channel {
 export function abandonStream<Req, Res>(call: ClientDuplexStream<Req, Res>): void {
   call.on('error', () => undefined); // the cancellation itself is reported as an error
   call.destroy();
-  setImmediate(() => call.cancel());
+  setTimeout(() => call.cancel(), 0);
 }
