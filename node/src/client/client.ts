@@ -11,7 +11,14 @@ import { toBytes, type Bytes } from './keys.ts';
 import { KvClient } from './kv.ts';
 import { LeaseClient } from './lease.ts';
 import { LocalTurns } from './local-turns.ts';
-import { Mutex, Session, type LockGuard, type SessionOptions } from './locks/index.ts';
+import {
+  AuditSchedule,
+  Mutex,
+  Session,
+  type Audits,
+  type LockGuard,
+  type SessionOptions,
+} from './locks/index.ts';
 import { MaintenanceClient } from './maintenance.ts';
 import { Mirror, type MirrorOptions } from './mirror.ts';
 import { Namespace } from './namespace.ts';
@@ -19,6 +26,7 @@ import { CLIENT_OPTIONS, TLS_OPTIONS, type CallOptions, type ClientOptions } fro
 import { newAttempts, wasRefused } from './refusals.ts';
 import { putRequest } from './requests.ts';
 import { putResult, type PutResult } from './results.ts';
+import { unlessAborted } from './retry.ts';
 import { TransactionRunner } from './transaction-runner.ts';
 import type { Transaction } from './transaction.ts';
 import { Transport } from './transport.ts';
@@ -26,7 +34,7 @@ import { WatchHub } from './watch-hub.ts';
 import { UsageClient } from './usage.ts';
 import type { Watch, WatchListener, WatchOptions } from './watch.ts';
 
-/** An unused lease also expires, so a failed call waits only briefly for its revocation. */
+/** An unused lease also expires, so a call waits only briefly for its revocation. */
 const CLEAN_UP_MS = 1_000;
 
 /** State shared by a client and its namespaces. */
@@ -34,6 +42,7 @@ class Shared {
   readonly transport: Transport;
   readonly watches: WatchHub;
   readonly keeper: KeepAliver;
+  readonly audits: AuditSchedule;
   /** The keys that transactions are committing. */
   readonly turns = new LocalTurns();
   syncTimer: ReturnType<typeof setInterval> | undefined;
@@ -47,6 +56,7 @@ class Shared {
     this.transport = new Transport(options);
     this.watches = new WatchHub(this.transport);
     this.keeper = new KeepAliver(this.transport);
+    this.audits = new AuditSchedule(new KvClient(this.transport));
   }
 }
 
@@ -111,6 +121,11 @@ export class Client extends KvClient implements Disposable {
   /** The current endpoints. */
   get endpoints(): readonly string[] {
     return this.#shared.transport.pool.urls;
+  }
+
+  /** @internal Used only by sessions. */
+  get audits(): Audits {
+    return { schedule: this.#shared.audits, namespace: this.#scope.prefix };
   }
 
   /** Replaces the endpoints. Watches and leases switch to the new ones. */
@@ -213,7 +228,9 @@ export class Client extends KvClient implements Disposable {
 
   /**
    * Waits for a lock, runs `work`, and releases the lock however `work` ends. The lock has a
-   * session of its own. `timeoutMs` limits only the wait, and `signal` is also passed on to `work`.
+   * session of its own. `timeoutMs` is one deadline for opening that session and for the wait, and
+   * does not limit `work`. `signal` is also passed on to `work`. The call waits up to a second for
+   * the release, which then continues in the background.
    * @example await client.withLock('locks/report', ({ signal }) => buildReport({ signal }));
    * @throws what `work` or `Mutex.lock` throws
    */
@@ -225,16 +242,24 @@ export class Client extends KvClient implements Disposable {
     check({ name, work });
     checkOptions(options, ['ttl']);
     const { ttl: _ttl, ...wait } = options;
+    const deadlineMs = performance.now() + Number(options.timeoutMs ?? Infinity);
     const session = await this.session(options);
     try {
-      const held = await new Mutex(session, name).lock(wait);
+      const timeoutMs = Math.max(deadlineMs - performance.now(), 0);
+      // A failed wait's clean-up is not awaited, because the revocation deletes its key too.
+      const held = await within({ ...wait, timeoutMs }, undefined, (signal) =>
+        unlessAborted(new Mutex(session, name).lock({ ...wait, signal }), signal),
+      );
       const { key, revision } = held;
       return await within({ signal: held.signal }, options.signal, async (signal) =>
         work({ key, revision, signal, isHeld: () => held.isHeld() }),
       );
     } finally {
       // A failure here must not hide the outcome of `work`. The lease then expires with the lock.
-      await session.close().catch(() => undefined);
+      const closed = session.close();
+      await within({ timeoutMs: CLEAN_UP_MS }, undefined, (late) =>
+        unlessAborted(closed, late),
+      ).catch(() => undefined);
     }
   }
 

@@ -32,16 +32,14 @@ export class LeaseLostError extends Error {
 }
 
 /**
- * The key of a lock or a candidacy was deleted, or a restore changed its queue. The session
- * continues.
+ * The key of a lock or a candidacy was deleted, a restore changed its queue, or permission to read
+ * the key was denied for a whole TTL. The session continues.
  */
 export class LockLostError extends Error {
   readonly key: string;
 
-  constructor(key: string) {
-    super(
-      `${JSON.stringify(key)} has lost its place in the queue, because it was deleted or the data was restored`,
-    );
+  constructor(key: string, reason = 'it was deleted or the data was restored') {
+    super(`${JSON.stringify(key)} has lost its place in the queue, because ${reason}`);
     this.name = 'LockLostError';
     this.key = key;
   }

@@ -1,7 +1,7 @@
 // Leases, which delete their keys when they expire.
 import { EventEmitter } from 'node:events';
 import { randomBytes } from 'node:crypto';
-import { EtcdError, isEtcdError } from '../base/errors.ts';
+import { isEtcdError } from '../base/errors.ts';
 import { LeaseService } from '../wire/gen/rpc.ts';
 import { check, checkOptions } from './arguments.ts';
 import { LeaseLostError } from './errors.ts';
@@ -10,21 +10,13 @@ import type { CallOptions } from './options.ts';
 import { newAttempts } from './refusals.ts';
 import { leaseIdOf, type LeaseRef } from './requests.ts';
 import { headerOf, type Header } from './results.ts';
-import { unlessAborted } from './retry.ts';
+import { renewOnce, renewSeparately, type Confirmed } from './single-renewal.ts';
 import type { Caller, Transport } from './transport.ts';
 
 export interface GrantResult {
   readonly id: bigint;
   /** In seconds. The server may grant more than was requested. */
   readonly ttl: number;
-}
-
-/** A lease that the server has just confirmed. */
-interface Confirmed extends GrantResult {
-  /** The earliest time at which it expires without renewal, on the performance.now() clock. */
-  readonly endsMs: number;
-  /** 0n if it is unknown. */
-  readonly clusterId: bigint;
 }
 
 export interface TimeToLiveResult {
@@ -40,6 +32,7 @@ export interface TimeToLiveResult {
 const LOST = {
   gone: 'it has expired or was revoked',
   late: 'no renewal was confirmed for its whole TTL',
+  denied: 'permission denied: for its whole TTL, the user could not write one of its keys',
   restored: 'the cluster was restored from a backup',
 } as const;
 
@@ -63,9 +56,11 @@ export class Lease extends EventEmitter<LeaseEvents> implements AsyncDisposable 
   readonly #kept: KeptLease;
   readonly #clusterId: bigint;
   #endsAtRestore = false;
+  /** Whether a renewal was denied since the last one that succeeded. */
+  #isDenied = false;
 
   /** @internal */
-  constructor(client: LeaseClient, keeper: KeepAliver, confirmed: Confirmed) {
+  constructor(client: LeaseClient, keeper: KeepAliver, confirmed: Confirmed, transport: Transport) {
     super();
     const { id, ttl, endsMs } = confirmed;
     this.#clusterId = confirmed.clusterId;
@@ -79,7 +74,13 @@ export class Lease extends EventEmitter<LeaseEvents> implements AsyncDisposable 
       deadlineMs: endsMs,
       askedMs: undefined,
       onRenewed: (clusterId) => this.#renewed(clusterId),
-      onLost: (reason) => this.#lose(typeof reason === 'string' ? LOST[reason] : reason.message),
+      onLost: (reason) => {
+        if (typeof reason === 'string')
+          return this.#lose(LOST[reason === 'late' && this.#isDenied ? 'denied' : reason]);
+        if (!isEtcdError(reason, 'PermissionDenied')) return this.#lose(reason.message);
+        this.#isDenied = true;
+        void renewSeparately(transport, keeper, this.#kept, this.signal);
+      },
     };
     keeper.add(this.#kept);
   }
@@ -93,6 +94,7 @@ export class Lease extends EventEmitter<LeaseEvents> implements AsyncDisposable 
   }
 
   #renewed(clusterId: bigint): void {
+    this.#isDenied = false;
     const isRestored = clusterId !== this.#clusterId && clusterId !== 0n && this.#clusterId !== 0n;
     if (!isRestored || !this.#endsAtRestore) return void this.emit('renewed', this.#kept.ttl);
     this.#client.release(this.id);
@@ -196,7 +198,7 @@ export class LeaseClient {
     ttlSeconds: number,
     options: CallOptions & { readonly id?: bigint } = {},
   ): Promise<Lease> {
-    return new Lease(this, this.#keeper, await this.#grant(ttlSeconds, options));
+    return new Lease(this, this.#keeper, await this.#grant(ttlSeconds, options), this.#transport);
   }
 
   /**
@@ -207,7 +209,8 @@ export class LeaseClient {
     const id = leaseIdOf(lease);
     if (this.#keeper.has(id))
       throw new Error(`lease ${id.toString(16)} is already being kept alive`);
-    return new Lease(this, this.#keeper, await renewOnce(this.#transport, id, options));
+    const confirmed = await renewOnce(this.#transport, id, options);
+    return new Lease(this, this.#keeper, confirmed, this.#transport);
   }
 
   /**
@@ -264,42 +267,6 @@ export class LeaseClient {
   /** @internal Called by the client's `close`. */
   close(): void {
     this.#keeper.close();
-  }
-}
-
-/** There is no unary renewal call, so this opens a stream until the first response. */
-async function renewOnce(
-  transport: Transport,
-  id: bigint,
-  options: CallOptions,
-): Promise<Confirmed> {
-  checkOptions(options, []);
-  const keeper = new KeepAliver(transport);
-  const { signal } = options;
-  signal?.throwIfAborted();
-  const nowMs = performance.now();
-  const timeoutMs = options.timeoutMs ?? transport.timeoutMs;
-  try {
-    const renewed = new Promise<Confirmed>((resolve, reject) => {
-      const kept: KeptLease = {
-        id,
-        ttl: Math.ceil(timeoutMs / 1000),
-        nextSendMs: nowMs,
-        deadlineMs: nowMs + timeoutMs,
-        askedMs: undefined,
-        onRenewed: (clusterId) =>
-          resolve({ id, ttl: kept.ttl, endsMs: kept.deadlineMs, clusterId }),
-        onLost: (reason) => {
-          if (reason === 'gone') reject(new EtcdError('LeaseNotFound'));
-          else if (reason === 'late') reject(new EtcdError('DeadlineExceeded'));
-          else reject(reason);
-        },
-      };
-      keeper.add(kept);
-    });
-    return await unlessAborted(renewed, signal);
-  } finally {
-    keeper.close();
   }
 }
 

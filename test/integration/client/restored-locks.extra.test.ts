@@ -1,11 +1,12 @@
 // Random locks and elections through every kind of restore, with members killed in between.
 import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { APP, enableAuth, ROOT } from '../../support/prefix-user.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { PREFIX, Workers } from './restored-locks.ts';
 
@@ -18,29 +19,15 @@ let cluster: TestCluster;
 let witness: Client;
 let workers: Workers;
 let backups: string;
-
-beforeAll(async () => {
-  cluster = await startCluster({ members: 3 });
-  witness = new Client({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
-  backups = join(cluster.directory, 'backups');
-}, TIMEOUT_MS);
-afterAll(async () => {
-  witness.close();
-  await cluster.stop();
-});
-beforeEach(async () => {
-  for (const id of await witness.leases.list()) await witness.leases.revoke(id).catch(() => {});
-  workers = new Workers(cluster.endpoints, TTLS, random);
-  await untilAllWork();
-});
-afterEach(() => workers.stop());
+let hasAuth: boolean;
 
 async function binnacle(...args: string[]): Promise<void> {
   const { code, stderr } = await runBinnacle(args, {}, TIMEOUT_MS);
   expect(code, `${args.join(' ')}: ${stderr}`).toBe(0);
 }
 
-const endpoints = () => ['--endpoints', cluster.endpoints.join(',')];
+const login = () => (hasAuth ? ['--user', `${ROOT.user}:${ROOT.password}`] : []);
+const endpoints = () => ['--endpoints', cluster.endpoints.join(','), ...login()];
 const initialCluster = () => cluster.members.map((one) => `${one.name}=${one.peerUrl}`).join(',');
 
 async function untilAllWork(): Promise<void> {
@@ -121,38 +108,76 @@ const RESTORES: Record<string, (snapshot: string) => Promise<void>> = {
   'of a prefix, deleting newer keys': restorePrefix('exact'),
 };
 
-test.each(Object.keys(RESTORES))(
-  'two restores %s leave no lock in a false state',
-  async (kind) => {
-    for (let round = 0; round < 2; round++) {
-      const snapshot = join(cluster.directory, 'snapshot.db');
-      await binnacle('backup', 'run', backups, ...endpoints(), '--status-file', `${backups}.json`);
-      await binnacle('ctl', 'snapshot', 'save', snapshot, '--endpoints', cluster.endpoints[0]!);
-      if (random() < 0.5) await restartMember();
-      await untilAllWork();
+describe.each([
+  ['without authentication', false],
+  ['with a role for one prefix', true],
+])('%s', (_, auth) => {
+  beforeAll(async () => {
+    hasAuth = auth;
+    cluster = await startCluster({ members: 3, flags: ['--bcrypt-cost', '4'] });
+    if (auth) await enableAuth(cluster.endpoints, PREFIX);
+    witness = new Client({ endpoints: cluster.endpoints, timeoutMs: 60_000, ...(auth && ROOT) });
+    backups = join(cluster.directory, 'backups');
+  }, TIMEOUT_MS);
+  afterAll(async () => {
+    witness.close();
+    await cluster.stop();
+  });
+  beforeEach(async () => {
+    for (const id of await witness.leases.list()) await witness.leases.revoke(id).catch(() => {});
+    workers = new Workers({ endpoints: cluster.endpoints, ...(auth && APP) }, TTLS, random);
+    await untilAllWork();
+  });
+  afterEach(() => workers.stop());
 
-      workers.isFrozen = true;
-      await RESTORES[kind]!(snapshot);
-      await cluster.untilHealthy();
-      // The promise allows the longest TTL. The rest is for a busy machine.
-      const timeout = 2 * 1000 * Math.max(...TTLS);
-      await expect.poll(() => workers.violations(witness), { timeout }).toEqual([]);
-      workers.isFrozen = false;
-      await untilAllWork();
-    }
-  },
-  TIMEOUT_MS,
-);
+  test.each(Object.keys(RESTORES))(
+    'two restores %s leave no lock in a false state',
+    async (kind) => {
+      for (let round = 0; round < 2; round++) {
+        const snapshot = join(cluster.directory, 'snapshot.db');
+        await binnacle(
+          'backup',
+          'run',
+          backups,
+          ...endpoints(),
+          '--status-file',
+          `${backups}.json`,
+        );
+        await binnacle(
+          'ctl',
+          'snapshot',
+          'save',
+          snapshot,
+          '--endpoints',
+          cluster.endpoints[0]!,
+          ...login(),
+        );
+        if (random() < 0.5) await restartMember();
+        await untilAllWork();
 
-test('a compaction or a new leader ends no session and no lock', async () => {
-  workers.isFrozen = true;
-  await expect.poll(() => workers.violations(witness)).toEqual([]);
-  await sleep(500);
-  const tenures = [...workers.tenures];
-  await witness.compact((await witness.put('other', '')).revision);
-  const leader = await witness.maintenance.leaderEndpoint();
-  await cluster.members.find(({ clientUrl }) => clientUrl === leader)!.kill();
-  await sleep(1000 * Math.max(...TTLS));
-  expect([workers.lostSessions, workers.tenures]).toEqual([0, tenures]);
-  expect(await workers.violations(witness)).toEqual([]);
+        workers.isFrozen = true;
+        await RESTORES[kind]!(snapshot);
+        await cluster.untilHealthy();
+        // The promise allows the longest TTL. The rest is for a busy machine.
+        const timeout = 2 * 1000 * Math.max(...TTLS);
+        await expect.poll(() => workers.violations(witness), { timeout }).toEqual([]);
+        workers.isFrozen = false;
+        await untilAllWork();
+      }
+    },
+    TIMEOUT_MS,
+  );
+
+  test('a compaction or a new leader ends no session and no lock', async () => {
+    workers.isFrozen = true;
+    await expect.poll(() => workers.violations(witness)).toEqual([]);
+    await sleep(500);
+    const tenures = [...workers.tenures];
+    await witness.compact((await witness.put('other', '')).revision);
+    const leader = await witness.maintenance.leaderEndpoint();
+    await cluster.members.find(({ clientUrl }) => clientUrl === leader)!.kill();
+    await sleep(1000 * Math.max(...TTLS));
+    expect([workers.lostSessions, workers.tenures]).toEqual([0, tenures]);
+    expect(await workers.violations(witness)).toEqual([]);
+  });
 });

@@ -1,7 +1,13 @@
 // Workers that contend for locks and elections, and the promise of docs/getting-started/recipes.md
 // that must hold for them after a restore.
 import { once } from 'node:events';
-import { Client, Election, Mutex, type Session } from '../../../node/src/client/index.ts';
+import {
+  Client,
+  Election,
+  Mutex,
+  type ClientOptions,
+  type Session,
+} from '../../../node/src/client/index.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 export const PREFIX = 'queues/';
@@ -40,11 +46,13 @@ export class Workers {
   readonly #claims = new Set<Claim>();
   readonly #clients: Client[];
   readonly #random: () => number;
+  readonly #hasRole: boolean;
   #isStopped = false;
 
-  constructor(endpoints: string[], ttls: readonly number[], random: () => number) {
+  constructor(options: ClientOptions, ttls: readonly number[], random: () => number) {
     this.#random = random;
-    this.#clients = ttls.map(() => new Client({ endpoints }));
+    this.#hasRole = options.user !== undefined;
+    this.#clients = ttls.map(() => new Client(options));
     this.tenures = ttls.map(() => 0);
     for (const [worker, ttl] of ttls.entries()) void this.#runSessions(worker, ttl);
   }
@@ -77,6 +85,8 @@ export class Workers {
     while (!this.#isStopped) {
       const session = await this.#clients[worker]!.session({ ttl }).catch(() => sleep(100));
       if (session === undefined) continue;
+      // A denied lock must not affect the session's other locks.
+      if (this.#hasRole) await acquire(session, 'outside/lock').catch(() => undefined);
       for (let task = 0; task < TASKS_PER_SESSION; task++) void this.#runTask(worker, session);
       if (!session.signal.aborted) await once(session.signal, 'abort');
       this.lostSessions++;

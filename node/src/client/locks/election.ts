@@ -30,6 +30,7 @@ export interface Leadership {
   /**
    * Aborted when this leadership ends for any reason: the session ends, it resigns, or its key is
    * deleted. From the first time that you read this property, the leadership uses a watcher.
+   * Until then, a deletion is noticed only by the check that runs three times per TTL.
    */
   readonly ended: AbortSignal;
   /** Returns a transaction condition that holds only while this is the leader. */
@@ -90,8 +91,8 @@ export class Election {
     const { key, createRevision } = entry;
     const isMine = compare.createRevision(key, '=', createRevision);
     const ended = new AbortController();
-    const end = (reason: unknown = signal.reason ?? new NotLeaderError()) => ended.abort(reason);
-    onAbort(entry.lost, () => end());
+    const end = () => ended.abort(signal.reason ?? new NotLeaderError());
+    onAbort(entry.lost, end);
     if (entry.lost.aborted) end();
     let isWatched = false;
     return {
@@ -99,12 +100,7 @@ export class Election {
       revision: createRevision,
       signal,
       get ended() {
-        // A leader that may no longer watch its key must stop too.
-        if (!isWatched && !ended.signal.aborted)
-          entry.untilGone().then(
-            () => end(),
-            (error: unknown) => end(entry.lost.aborted ? undefined : error),
-          );
+        if (!isWatched && !ended.signal.aborted) void entry.untilGone().then(end);
         isWatched = true;
         return ended.signal;
       },

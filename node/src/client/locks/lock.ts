@@ -16,7 +16,8 @@ export interface HeldLock extends AsyncDisposable {
   readonly revision: number;
   /**
    * Aborted when the lock is lost: with LeaseLostError when the session ends, or with LockLostError
-   * at the session's next renewal after the key was deleted.
+   * within a third of the session's TTL after the key was deleted. If you save this signal, it
+   * stops following the session when the lock is released.
    */
   readonly signal: AbortSignal;
   /** Returns a transaction condition that holds only while the lock is held. */

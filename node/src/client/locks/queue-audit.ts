@@ -1,17 +1,23 @@
-// Compares a session's queue entries with the store after each renewal of its lease.
+// Compares a session's queue entries with the store, three times per TTL.
 //
 // A restore that keeps the cluster ID does not end the session. It can delete the key of a holder,
 // bring back a key that the session has released, and leave a watch at a revision that never comes.
+import { concatBytes } from '../../base/bytes.ts';
 import { isEtcdError } from '../../base/errors.ts';
+import { messageOf } from '../../base/index.ts';
+import { toBytes } from '../keys.ts';
 import type { Lease } from '../lease.ts';
-import type { CallOptions } from '../options.ts';
-import type { QueueEntry } from './queue-entry.ts';
 import { op } from '../txn.ts';
+import type { KeyCheck } from './audit-reads.ts';
+import { auditIntervalMs, type Audited } from './audit-schedule.ts';
+import type { QueueEntry } from './queue-entry.ts';
 import type { QueueStore } from './queue-store.ts';
 
-/** Each key takes up to two operations, of the 128 that servers allow by default. */
-const KEYS_PER_REQUEST = 32;
-/** Bounds the memory of a session that locks a new name for each request, at about 10 MB. */
+/** For more released keys than this, the session asks its lease which of them exist. */
+const MAX_RELEASED_READS = 32;
+/** How many released keys are read in one round if the lease's keys may not be listed. */
+const MAX_UNLISTED_READS = 1_024;
+/** Bounds the memory of a session that locks a new name for each request, at about 15 MB. */
 const MAX_REMEMBERED_KEYS = 100_000;
 
 interface Queues {
@@ -21,7 +27,14 @@ interface Queues {
   deleteUnused(key: string, createRevision: number): Promise<void>;
 }
 
-export class QueueAudit {
+/** Times are on the performance.now() clock. */
+interface KeyState {
+  checkedMs: number;
+  /** The first of an unbroken series of denials. */
+  deniedSinceMs: number | undefined;
+}
+
+export class QueueAudit implements Audited {
   readonly #store: QueueStore;
   readonly #lease: Lease;
   readonly #queues: Queues;
@@ -29,91 +42,115 @@ export class QueueAudit {
    * The queue keys that this session has used, least recently used first. The lease's other keys
    * belong to the program.
    */
-  readonly #used = new Set<string>();
-  #keysPerRequest = KEYS_PER_REQUEST;
-  #isRunning = false;
+  readonly #used = new Map<string, KeyState>();
 
   constructor(store: QueueStore, lease: Lease, queues: Queues) {
     this.#store = store;
     this.#lease = lease;
     this.#queues = queues;
-    lease.on('renewed', () => void this.#run());
+    store.audits.schedule.add(lease, this);
   }
 
-  /** Call this before the key is created. */
-  remember(key: string): void {
-    this.#used.delete(key);
-    this.#used.add(key);
-    if (this.#used.size <= MAX_REMEMBERED_KEYS) return;
-    const [oldest = ''] = this.#used;
-    this.#used.delete(oldest);
-  }
-
-  async #run(): Promise<void> {
-    if (this.#isRunning) return;
-    this.#isRunning = true;
-    // One hung member must not delay the check after the next renewal.
-    const options = { signal: this.#lease.signal, timeoutMs: (this.#lease.ttl * 1000) / 3 };
-    const keys = await this.#keysToCheck(options);
-    for (let next = 0; next < keys.length;) {
-      const batch = keys.slice(next, next + this.#keysPerRequest);
-      try {
-        await this.#check(batch, options);
-      } catch (error) {
-        if (isEtcdError(error, 'TooManyOps') && batch.length > 1) {
-          this.#keysPerRequest = Math.floor(batch.length / 2);
-          continue;
-        }
-        // After any other failure, these keys are checked again at the next renewal.
-      }
-      next += batch.length;
+  /**
+   * Call this before the key is created.
+   * @returns a function to call if the server rejected the creation
+   */
+  remember(key: string): () => void {
+    const wasUsed = this.#used.delete(key);
+    this.#used.set(key, { checkedMs: performance.now(), deniedSinceMs: undefined });
+    for (const oldest of this.#used.size > MAX_REMEMBERED_KEYS ? this.#used.keys() : []) {
+      if (this.#queues.entries.has(oldest)) continue;
+      if (oldest !== key) this.#used.delete(oldest);
+      break;
     }
-    this.#isRunning = false;
+    return () => void (wasUsed || this.#used.delete(key));
   }
 
-  async #keysToCheck(options: CallOptions): Promise<string[]> {
-    const inUse = [...this.#queues.entries.keys()];
-    const released = this.#used.size <= KEYS_PER_REQUEST ? this.#used : await this.#stored(options);
-    return [...new Set([...inUse, ...released])];
+  checks(): KeyCheck[] {
+    const keys = this.#hasManyReleased ? this.#queues.entries.keys() : this.#used.keys();
+    return this.#checksOf([...keys]);
   }
 
-  /** The remembered keys that exist. Empty if the request fails. */
-  async #stored(options: CallOptions): Promise<string[]> {
-    const { keys } = await this.#store.leases
-      .timeToLive(this.#lease, { ...options, keys: true })
-      .catch(() => ({ keys: [] }));
-    return keys.map((key) => Buffer.from(key).toString()).filter((key) => this.#used.has(key));
+  async furtherChecks(): Promise<KeyCheck[]> {
+    if (!this.#hasManyReleased) return [];
+    const keys = await this.#mayExist();
+    return this.#checksOf(keys.filter((key) => !this.#queues.entries.has(key)));
   }
 
-  async #check(keys: readonly string[], options: CallOptions): Promise<void> {
-    // The response says nothing about an entry that is created or becomes first after the request.
-    const before = keys.map((key) => {
-      const entry = this.#queues.entries.get(key);
-      return { key, entry, wasFirst: entry?.isFirst };
+  get #hasManyReleased(): boolean {
+    return this.#used.size - this.#queues.entries.size > MAX_RELEASED_READS;
+  }
+
+  async #mayExist(): Promise<string[]> {
+    const lease = this.#lease;
+    const options = { keys: true, signal: lease.signal, timeoutMs: auditIntervalMs(lease) };
+    try {
+      const { keys } = await this.#store.leases.timeToLive(lease, options);
+      return keys.map((key) => Buffer.from(key).toString());
+    } catch (error) {
+      if (!isEtcdError(error, 'PermissionDenied')) return [];
+      // One unreadable key denies the whole list. Successive rounds read all the keys instead.
+      const oldestFirst = [...this.#used].sort(([, a], [, b]) => a.checkedMs - b.checkedMs);
+      return oldestFirst.slice(0, MAX_UNLISTED_READS).map(([key]) => key);
+    }
+  }
+
+  #checksOf(keys: readonly string[]): KeyCheck[] {
+    return keys.flatMap((key) => {
+      const state = this.#used.get(key);
+      return state === undefined ? [] : this.#checkOf(key, state);
     });
-    const reads = before.flatMap(({ key, entry }) => [
-      op.get(key, { keysOnly: true }),
-      ...(entry === undefined ? [] : [olderThan(entry)]),
-    ]);
-    const { results } = await this.#store
-      .txn()
-      .thenDo(...reads)
-      .commit(options);
-    const found = results.map(({ kvs }) => kvs[0]).values();
-    const unused: { key: string; createRevision: number }[] = [];
-    for (const { key, entry, wasFirst } of before) {
-      const own = found.next().value;
-      if (entry !== undefined) {
-        const ahead = found.next().value;
-        const isOvertaken = wasFirst === true && ahead !== undefined;
-        if (own?.createRevision !== entry.createRevision || isOvertaken) entry.lose();
-        else if (ahead === undefined) entry.wake();
-      }
-      if (own !== undefined) unused.push({ key, createRevision: own.createRevision });
-    }
-    await Promise.all(unused.map((one) => this.#queues.deleteUnused(one.key, one.createRevision)));
+  }
+
+  #checkOf(key: string, state: KeyState): KeyCheck {
+    // The response says nothing about an entry that is created or becomes first after the request.
+    const entry = this.#queues.entries.get(key);
+    const wasFirst = entry?.isFirst === true;
+    const fullKey = this.#withNamespace(key);
+    const hasLastedTtl = (sinceMs: number) => performance.now() - sinceMs >= this.#lease.ttl * 1000;
+    return {
+      key: fullKey,
+      reads: [op.get(fullKey, { keysOnly: true }), ...(entry ? [this.#olderThan(entry)] : [])],
+      timeoutMs: auditIntervalMs(this.#lease),
+      checkedMs: state.checkedMs,
+      wasDenied: state.deniedSinceMs !== undefined,
+      onRead: async ([own, ahead]) => {
+        state.checkedMs = performance.now();
+        state.deniedSinceMs = undefined;
+        const isOvertaken = wasFirst && ahead !== undefined;
+        if (own?.createRevision !== entry?.createRevision || isOvertaken) entry?.lose();
+        else if (ahead === undefined) entry?.wake();
+        // A deletion that fails is repeated in the next round.
+        if (own) await this.#queues.deleteUnused(key, own.createRevision).catch(() => undefined);
+      },
+      onDenied: () => {
+        state.checkedMs = performance.now();
+        state.deniedSinceMs ??= state.checkedMs;
+        if (hasLastedTtl(state.deniedSinceMs))
+          entry?.lose("permission to read it was denied for the session's whole TTL");
+      },
+      onFailed: (error) => {
+        state.deniedSinceMs = undefined;
+        if (entry?.hasEnded !== false || entry.lost.aborted) return;
+        if (hasLastedTtl(state.checkedMs)) this.#warnUnverified(key, error);
+      },
+    };
+  }
+
+  #warnUnverified(key: string, error: unknown): void {
+    this.#store.audits.schedule.warnOnce(
+      `could not check the lock or election key ${JSON.stringify(key)} for a whole TTL: ` +
+        `${messageOf(error)}. The key is kept, but its loss may go unnoticed until a check ` +
+        'succeeds. Fix the cause, and guard writes with isHeld()',
+    );
+  }
+
+  #olderThan({ prefix, createRevision }: QueueEntry) {
+    const older = { prefix: true, maxCreateRevision: createRevision - 1 };
+    return op.get(this.#withNamespace(prefix), { ...older, limit: 1, keysOnly: true });
+  }
+
+  #withNamespace(key: string): Uint8Array {
+    return concatBytes([this.#store.audits.namespace, toBytes(key)]);
   }
 }
-
-const olderThan = ({ prefix, createRevision }: QueueEntry) =>
-  op.get(prefix, { prefix: true, maxCreateRevision: createRevision - 1, limit: 1, keysOnly: true });

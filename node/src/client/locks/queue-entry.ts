@@ -1,14 +1,17 @@
 // A session's place in the queue of a lock or an election, from the creation of its key until the
 // key is deleted or lost.
+import { GrpcStatus } from '../../base/errors.ts';
 import { onAbort, within } from '../abort.ts';
-import { LockLostError } from '../errors.ts';
+import { LockLostError, statusOf } from '../errors.ts';
 import { DEFAULT_TIMEOUT_MS, type CallOptions } from '../options.ts';
 import { track, waitForTurn } from './queue-tracking.ts';
-import { unlessAborted } from '../retry.ts';
+import { backoffMs, mayReopen, pause, unlessAborted } from '../retry.ts';
 import type { QueueStore } from './queue-store.ts';
 
 /** A call that gives up waits this long for its key to be deleted. The deletion then continues. */
 const GIVE_UP_MS = 1_000;
+/** The delay before a rejected watch is opened again. */
+const REWATCH_MS = 5_000;
 
 interface Created {
   readonly prefix: string;
@@ -94,8 +97,8 @@ export class QueueEntry {
   /**
    * Tells the entry's task that it no longer has its place, and passes the key to the next task.
    */
-  lose(): void {
-    if (!this.#isLeaving) this.#lost.abort(new LockLostError(this.key));
+  lose(reason?: string): void {
+    if (!this.#isLeaving) this.#lost.abort(new LockLostError(this.key, reason));
     this.#woken.abort();
     this.#end();
   }
@@ -113,18 +116,29 @@ export class QueueEntry {
     return this.leave({ timeoutMs: GIVE_UP_MS }).catch(() => undefined);
   }
 
-  /** Watches the key, and settles once it is deleted or left, or the session has ended. */
+  /**
+   * Watches the key, and resolves once it is deleted or left, or the session has ended. A watch
+   * that is denied or exceeds a limit proves no loss, and the audit still covers the key.
+   */
   untilGone(): Promise<void> {
-    const { store, sessionEnded, persist } = this.#deps;
+    const { store, sessionEnded } = this.#deps;
     const { key, createRevision } = this;
     const own = { minCreateRevision: createRevision, maxCreateRevision: createRevision };
     const follow = async (signal: AbortSignal) => {
       for await (const kv of track(store, key, { ...own, signal }, true))
         if (kv === undefined) return this.lose();
     };
-    this.#gone ??= within({ signal: this.#ended.signal }, sessionEnded, (signal) =>
-      persist(() => follow(signal)),
-    );
+    this.#gone ??= within({ signal: this.#ended.signal }, sessionEnded, async (signal) => {
+      for (let attempts = 1; !signal.aborted; attempts++) {
+        const error: unknown = await follow(signal).catch((failure: unknown) => failure);
+        if (error === undefined) return;
+        // A rate limit would only be exhausted further by quick retries.
+        const isOutage =
+          mayReopen(error, store.endpoints.length) &&
+          statusOf(error) !== GrpcStatus.ResourceExhausted;
+        await pause(isOutage ? backoffMs(attempts) : REWATCH_MS, signal).catch(() => undefined);
+      }
+    });
     return this.#gone;
   }
 

@@ -1,6 +1,6 @@
 // The wait queues of locks and elections. Each session has one key per queue, and keys are served
 // in order of creation.
-import { GrpcStatus } from '../../base/errors.ts';
+import { GrpcStatus, isEtcdError } from '../../base/errors.ts';
 import { check, checkOptions, warn } from '../arguments.ts';
 import { deadlineExceeded, within } from '../abort.ts';
 import { statusOf } from '../errors.ts';
@@ -48,7 +48,7 @@ export class WaitQueues {
     this.#audit = new QueueAudit(store, lease, {
       entries: this.#entries,
       deleteUnused: async (key, createRevision) => {
-        if (!this.#turns.isTaken(key)) await this.#delete(key, createRevision, {});
+        if (!this.#turns.isTaken(key)) await this.#release(key, createRevision, {});
       },
     });
   }
@@ -95,8 +95,8 @@ export class WaitQueues {
   ): Promise<QueueEntry> {
     const key = this.#keyOf(prefix);
     const passTurn = await this.#takeTurn(key, options.signal);
+    const forget = this.#audit.remember(key);
     try {
-      this.#audit.remember(key);
       const created = await this.#create(prefix, value, options);
       const entry: QueueEntry = new QueueEntry(
         { prefix, key, ...created },
@@ -104,7 +104,7 @@ export class WaitQueues {
           store: this.#store,
           sessionEnded: this.#lease.signal,
           persist: (attempt) => this.#persist(attempt),
-          deleteKey: (route) => this.#delete(key, created.createRevision, route),
+          deleteKey: (route) => this.#release(key, created.createRevision, route),
           onEnd: () => {
             if (this.#entries.get(key) === entry) this.#entries.delete(key);
             passTurn();
@@ -115,8 +115,9 @@ export class WaitQueues {
       return entry;
     } catch (error) {
       passTurn();
+      if (isEtcdError(error, 'PermissionDenied')) forget();
       // If the session has ended, its keys are deleted with its lease.
-      void this.#clearLatePut(key).catch(() => undefined);
+      else void this.#clearLatePut(key).catch(() => undefined);
       throw error;
     }
   }
@@ -126,11 +127,7 @@ export class WaitQueues {
     if (!this.#turns.isTaken(key)) return this.#turns.take(key, signal);
     const cause = `the same session holds or awaits ${key}, and locks and elections are not reentrant`;
     const watch = setInterval(
-      () =>
-        void this.#entries
-          .get(key)
-          ?.untilGone()
-          .catch(() => {}),
+      () => void this.#entries.get(key)?.untilGone(),
       WATCH_HOLDER_AFTER_MS,
     );
     const warning = setTimeout(warn, WARN_AFTER_MS, `waiting for over a minute: ${cause}`);
@@ -195,6 +192,12 @@ export class WaitQueues {
       }
       await pause(backoffMs(attempts), this.#lease.signal);
     }
+  }
+
+  /** Servers exempt this request from rate limits, but only if it reads nothing. */
+  async #release(key: string, createRevision: number, options: CallOptions): Promise<void> {
+    const isSame = compare.createRevision(key, '=', createRevision);
+    await this.#store.txn().if(isSame).thenDo(op.delete(key)).commit(options);
   }
 
   /**
