@@ -23,6 +23,7 @@ import {
   template,
   type Values,
 } from './testing/helm.ts';
+import { ALL_CONFLICTS, valuesBreaking } from './testing/conflicts.ts';
 import { CONTRADICTIONS, REFUSED } from './testing/invalid-values.ts';
 
 const read = (path: string): string => readFileSync(join(CHART, path), 'utf8');
@@ -50,17 +51,16 @@ describe('helm lint', () => {
 });
 
 describe.concurrent('invalid values', () => {
-  it.for(CONTRADICTIONS.map((values) => [values] as const))(
-    'are rejected with the configuration’s message: %j',
-    async ([values], test) => {
-      needsHelm(test);
-      const issues = checkKubernetesConfig(values, NAMESPACE).error?.issues ?? [];
-      expect(issues).not.toEqual([]);
-      const said = await validationError(values);
-      for (const { path, message } of issues)
-        expect(said).toContain(`${path.join('.')}: ${message.replace(/, such as [^,]*$/, '')}`);
-    },
-  );
+  it.for(
+    [...CONTRADICTIONS, ...ALL_CONFLICTS.map(valuesBreaking)].map((values) => [values] as const),
+  )('are rejected with the configuration’s message: %j', async ([values], test) => {
+    needsHelm(test);
+    const issues = checkKubernetesConfig(values, NAMESPACE).error?.issues ?? [];
+    expect(issues).not.toEqual([]);
+    const said = await validationError(values);
+    for (const { path, message } of issues)
+      expect(said).toContain(`${path.join('.')}: ${message.replace(/, such as [^,]*$/, '')}`);
+  });
 
   it.for(REFUSED.map((values) => [values] as const))(
     'are rejected per key with the configuration’s message: %j',

@@ -1,6 +1,7 @@
 // The chart files that are generated from the sources in infra/.
 import { clusterSchema, VERSION } from '../../node/src/cluster-config/index.ts';
 import { OWN_FLAGS, OWN_PREFIXES } from '../../node/src/cluster-config/checks.ts';
+import { CONFLICTS, POD_CONFLICTS } from '../../node/src/cluster-config/conflicts.ts';
 import { NO_EFFECT } from '../../node/src/cluster-config/no-effect.ts';
 import { OTHER_CHARTS, PARENT_VALUES } from '../../node/src/cluster-config/other-charts.ts';
 import { OWN_POD_FIELDS } from '../../node/src/cluster-config/pod-spec.ts';
@@ -47,6 +48,7 @@ export function generatedFiles(readme: string): Record<string, string> {
     'files/defaults.json': `${JSON.stringify(chartDefaults(), null, 2)}\n`,
     'files/other-charts.json': `${JSON.stringify(OTHER_CHARTS, null, 1)}\n`,
     'files/parent-values.json': `${JSON.stringify(PARENT_VALUES, null, 1)}\n`,
+    'files/conflicts.json': `${JSON.stringify([...CONFLICTS, ...POD_CONFLICTS], null, 1)}\n`,
     'files/no-effect.json': `${JSON.stringify(NO_EFFECT, null, 1)}\n`,
     'files/own-flags.txt': ownFlags(),
     'files/own-pod-fields.json': `${JSON.stringify(OWN_POD_FIELDS, null, 1)}\n`,

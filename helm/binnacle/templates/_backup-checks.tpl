@@ -1,28 +1,11 @@
 {{- /*
-Checks of continuous archiving, encryption, backup.secondary and bootstrap.from, as in
+Checks of backup settings that need a lookup, or compare paths, places or sizes, as in
 node/src/cluster-config/backup-checks.ts.
 */}}
 {{- define "binnacle.checkArchive" -}}
 {{- $found := list }}
 {{- $backup := .Values.backup }}
 {{- $destination := $backup.destination }}
-{{- if and $backup.continuous (not $backup.enabled) }}
-{{- $found = append $found
-      "backup.continuous: needs a destination to archive to: set backup.enabled" }}
-{{- end }}
-{{- if eq $destination.kind "directory" }}
-{{- if not $destination.path }}
-{{- $found = append $found "backup.destination.path: is required with kind: directory" }}
-{{- end }}
-{{- else if $destination.path }}
-{{- $found = append $found (printf
-      "backup.destination.path: has no effect with kind: %s; set kind: directory, or remove it"
-      $destination.kind) }}
-{{- end }}
-{{- if or $backup.enabled $backup.continuous }}
-{{- $places := list "backup" $destination "azure.account" "azure.container" "gcs.bucket" }}
-{{- $found = concat $found (include "binnacle.checkPlaces" $places | fromJsonArray) }}
-{{- end }}
 {{- if and $backup.enabled $backup.continuous (eq $destination.kind "volume") }}
 {{- with $destination.volume.existingClaim }}
 {{- $modes := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace .
@@ -32,20 +15,12 @@ node/src/cluster-config/backup-checks.ts.
       "backup.continuous: cannot use claim %s, which is %s: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim"
       . (join ", " $modes)) }}
 {{- end }}
-{{- else }}
-{{- $found = append $found
-      "backup.continuous: cannot use the default backup volume, which is ReadWriteOnce: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim in backup.destination.volume.existingClaim" }}
 {{- end }}
 {{- end }}
 {{- range $name, $section := dict
       "backup" $backup
       "backup.secondary" $backup.secondary
       "bootstrap.from" .Values.bootstrap.from }}
-{{- if and $section.encryption.secret $section.encryption.keyFile }}
-{{- $found = append $found (printf
-      "%s.encryption.keyFile: cannot be combined with secret; to use several keys, put them in one of the two, one per line"
-      $name) }}
-{{- end }}
 {{- range $key, $path := dict
       "destination.path" $section.destination.path
       "encryption.keyFile" $section.encryption.keyFile }}
@@ -64,41 +39,9 @@ node/src/cluster-config/backup-checks.ts.
 {{- toJson $found }}
 {{- end }}
 
-{{- /*
-Checks that each KEY of a destination is set if it belongs to the destination's kind, and unset
-otherwise.
-(list SECTION DESTINATION KEY...)
-*/}}
-{{- define "binnacle.checkPlaces" -}}
-{{- $found := list }}
-{{- $section := index . 0 }}
-{{- $destination := index . 1 }}
-{{- range $key := slice . 2 }}
-{{- $own := eq $key "path" | ternary "directory" (splitList "." $key | first) }}
-{{- $value := $destination }}
-{{- range splitList "." $key }}{{ $value = get $value . }}{{ end }}
-{{- if and (eq $destination.kind $own) (not $value) }}
-{{- $found = append $found (printf
-      "%s.destination.%s: is required with kind: %s"
-      $section $key $own) }}
-{{- else if and (ne $destination.kind $own) $value }}
-{{- $found = append $found (printf
-      "%s.destination.%s: has no effect with kind: %s; set kind: %s, or remove it"
-      $section $key $destination.kind $own) }}
-{{- end }}
-{{- end }}
-{{- toJson $found }}
-{{- end }}
-
 {{- define "binnacle.checkSecondary" -}}
+{{- $found := list }}
 {{- $destination := .Values.backup.secondary.destination }}
-{{- $places := list "backup.secondary" $destination
-      "volume.existingClaim" "s3.bucket" "azure.account" "azure.container" "gcs.bucket" "path" }}
-{{- $found := include "binnacle.checkPlaces" $places | fromJsonArray }}
-{{- if and $destination.s3.kmsKeyId (ne $destination.s3.serverSideEncryption "aws:kms") }}
-{{- $found = append $found
-      "backup.secondary.destination.s3.kmsKeyId: has no effect unless serverSideEncryption is aws:kms" }}
-{{- end }}
 {{- if and
       (include "binnacle.hasSecondary" .)
       (eq (include "binnacle.placeId" (list . $destination))
@@ -128,34 +71,6 @@ An ID that is equal for two destinations that store their backups in the same pl
 {{- $prefix := trimAll "/" $place.prefix }}
 {{- list $place.kind $endpoint $place.account $place.container $place.bucket $prefix | toJson }}
 {{- end }}
-{{- end }}
-
-{{- define "binnacle.checkBootstrap" -}}
-{{- $found := list }}
-{{- $from := .Values.bootstrap.from }}
-{{- $destination := $from.destination }}
-{{- $kind := $destination.kind }}
-{{- $places := list "bootstrap.from" $destination
-      "volume.existingClaim" "s3.bucket" "azure.account" "azure.container" "gcs.bucket" "path" }}
-{{- $found = include "binnacle.checkPlaces" $places | fromJsonArray }}
-{{- $selectors := list }}
-{{- range list "name" "time" "revision" }}
-{{- if get $from . }}{{ $selectors = append $selectors . }}{{ end }}
-{{- end }}
-{{- if and (eq $kind "none") (or $selectors $from.cluster $from.timeline) }}
-{{- $found = append $found
-      "bootstrap.from.destination.kind: is none, so the cluster would start empty; set it to backup, volume, s3, azure, gcs or directory" }}
-{{- end }}
-{{- if and (eq $kind "backup") (not .Values.backup.enabled) }}
-{{- $found = append $found
-      "bootstrap.from.destination.kind: is backup, but backups are disabled; set backup.enabled, or name another destination" }}
-{{- end }}
-{{- if gt (len $selectors) 1 }}
-{{- $found = append $found (printf
-      "bootstrap.from: sets %s; set only one of name, time and revision"
-      (join " and " $selectors)) }}
-{{- end }}
-{{- toJson $found }}
 {{- end }}
 
 {{- /* Warnings about disks that are too small for a database at its quota. */}}

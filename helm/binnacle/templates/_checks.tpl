@@ -9,12 +9,10 @@ node/src/cluster-config/checks.ts.
       (include "binnacle.checkSizes" . | fromJsonArray)
       (include "binnacle.checkCompaction" . | fromJsonArray)
       (include "binnacle.checkSchedules" . | fromJsonArray)
-      (include "binnacle.checkTls" . | fromJsonArray)
+      (include "binnacle.checkConflicts" . | fromJsonArray)
       (include "binnacle.checkClients" . | fromJsonArray)
-      (include "binnacle.checkBackup" . | fromJsonArray)
       (include "binnacle.checkArchive" . | fromJsonArray)
       (include "binnacle.checkSecondary" . | fromJsonArray)
-      (include "binnacle.checkBootstrap" . | fromJsonArray)
       (include "binnacle.checkPods" . | fromJsonArray)
       (include "binnacle.checkPodSpec" . | fromJsonArray)
       (include "binnacle.checkAudit" . | fromJsonArray)
@@ -22,6 +20,23 @@ node/src/cluster-config/checks.ts.
 {{- with $found }}
 {{- fail (printf "conflicting values:\n  %s\n" (join "\n  " .)) }}
 {{- end }}
+{{- end }}
+
+{{- /* Applies the table of node/src/cluster-config/conflicts.ts. */}}
+{{- define "binnacle.checkConflicts" -}}
+{{- $found := list }}
+{{- range $rule := .Files.Get "files/conflicts.json" | fromJsonArray }}
+{{- $applies := true }}
+{{- $message := $rule.message }}
+{{- range $key, $condition := $rule.when }}
+{{- $value := include "binnacle.listedValue" (list $.Values $key) | fromJsonArray | first }}
+{{- $isEqual := has $value (values $condition) }}
+{{- $applies = and $applies (eq $isEqual (hasKey $condition "is")) }}
+{{- $message = replace (printf "{%s}" $key) (toString $value) $message }}
+{{- end }}
+{{- if $applies }}{{ $found = append $found (printf "%s: %s" $rule.key $message) }}{{ end }}
+{{- end }}
+{{- uniq $found | toJson }}
 {{- end }}
 
 {{- define "binnacle.checkNames" -}}
@@ -114,10 +129,6 @@ are listed only if none has this name, so a normal upgrade does not need the lis
 {{- $existing := lookup "apps/v1" "StatefulSet" .Release.Namespace
       (include "binnacle.fullname" .) | default dict }}
 {{- $hasVolumes := dig "spec" "volumeClaimTemplates" list $existing | empty | not }}
-{{- if and $storage.ephemeral .Values.stopped }}
-{{- $found = append $found
-      "stopped: would delete the data, because storage.ephemeral is true; set it to false, or uninstall the cluster" }}
-{{- end }}
 {{- if and $storage.ephemeral $hasVolumes }}
 {{- $found = append $found
       "storage.ephemeral: is true, but the members have persistent volumes, which cannot be removed from a StatefulSet; set it to false, or install another release without volumes" }}
@@ -181,58 +192,6 @@ are listed only if none has this name, so a normal upgrade does not need the lis
       "backup.secondary.schedule" .Values.backup.secondary.schedule }}
 {{- with include "binnacle.scheduleProblem" $schedule }}
 {{- $found = append $found (printf "%s: %s" $key .) }}
-{{- end }}
-{{- end }}
-{{- toJson $found }}
-{{- end }}
-
-{{- define "binnacle.checkTls" -}}
-{{- $found := list }}
-{{- $tls := .Values.tls }}
-{{- if and (eq $tls.issuer "provided") (ne $tls.mode "plain") }}
-{{- range list "serverSecret" "peerSecret" "clientSecret" }}
-{{- if not (index $tls.provided .) }}
-{{- $found = append $found (printf
-      "tls.provided.%s: is required with issuer: provided; set it to a Secret with tls.crt, tls.key and ca.crt"
-      .) }}
-{{- end }}
-{{- end }}
-{{- end }}
-{{- if and (ne (int $tls.caGeneration) 1) (not (include "binnacle.managesCa" .)) }}
-{{- $found = append $found
-      "tls.caGeneration: has no effect with your own CA; set it to 1. Replace the CA at its source, and Binnacle rotates to it" }}
-{{- end }}
-{{- if and (ne (int $tls.certificateGeneration) 1) (eq $tls.issuer "provided") }}
-{{- $found = append $found
-      "tls.certificateGeneration: has no effect with issuer: provided; set it to 1, and put new certificates in your Secrets" }}
-{{- end }}
-{{- toJson $found }}
-{{- end }}
-
-{{- define "binnacle.checkBackup" -}}
-{{- $found := list }}
-{{- $destination := .Values.backup.destination }}
-{{- $s3 := $destination.s3 }}
-{{- if not .Values.backup.enabled }}
-{{- if .Values.backup.waitForRestore }}
-{{- $found = append $found
-      "backup.waitForRestore: requires a destination to restore from; set backup.enabled: true" }}
-{{- end }}
-{{- else if and (ne $destination.kind "s3") $s3.bucket }}
-{{- $found = append $found (printf
-      "backup.destination.kind: is %s, but s3.bucket is set; set kind: s3 or remove the bucket"
-      $destination.kind) }}
-{{- else if and (ne $destination.kind "volume") $destination.volume.existingClaim }}
-{{- $found = append $found (printf
-      "backup.destination.kind: is %s, but volume.existingClaim is set; set kind: volume or remove the claim"
-      $destination.kind) }}
-{{- else if eq $destination.kind "s3" }}
-{{- if not $s3.bucket }}
-{{- $found = append $found "backup.destination.s3.bucket: is required with kind: s3" }}
-{{- end }}
-{{- if and $s3.kmsKeyId (ne $s3.serverSideEncryption "aws:kms") }}
-{{- $found = append $found
-      "backup.destination.s3.kmsKeyId: has no effect unless serverSideEncryption is aws:kms" }}
 {{- end }}
 {{- end }}
 {{- toJson $found }}

@@ -4,18 +4,13 @@ import type { Values } from './helm.ts';
 import { RECOVERY_CONTRADICTIONS } from './recovery.ts';
 import { SECONDARY_CONTRADICTIONS } from './secondary.ts';
 
-const s3 = (more: object): Values => ({
-  backup: { enabled: true, destination: { kind: 's3', s3: { bucket: 'backups', ...more } } },
-});
 const schedule = (text: string): Values => ({ backup: { schedule: text } });
 
-/** Conflicting keys. The chart must report the same messages as the schema. */
+/**
+ * Conflicting keys. The chart must report the same messages as the schema. A rule in the table of
+ * conflicts needs no case here.
+ */
 export const CONTRADICTIONS: readonly Values[] = [
-  { tls: { issuer: 'provided' } },
-  { tls: { issuer: 'provided', mode: 'server', provided: { serverSecret: 'a' } } },
-  { tls: { issuer: 'cert-manager', certManager: { issuerName: 'own' }, caGeneration: 2 } },
-  { tls: { issuer: 'provided', mode: 'plain', caGeneration: 2, certificateGeneration: 2 } },
-  { backup: { waitForRestore: true } },
   ...RECOVERY_CONTRADICTIONS,
   ...SECONDARY_CONTRADICTIONS,
   ...CLIENT_CONTRADICTIONS,
@@ -31,16 +26,6 @@ export const CONTRADICTIONS: readonly Values[] = [
   { podSpec: { securityContext: 'restricted' } },
   { podSpec: { securityContext: { runAsUser: '1001', runAsGroup: -1, fsGroup: 1.5 } } },
   { podSpec: { securityContext: { runAsUser: 0 } } },
-  { stopped: true, storage: { ephemeral: true } },
-  s3({ bucket: '' }),
-  s3({ kmsKeyId: 'abc' }),
-  { backup: { enabled: true, destination: { s3: { bucket: 'backups' } } } },
-  {
-    backup: {
-      enabled: true,
-      destination: { kind: 's3', s3: { bucket: 'abc' }, volume: { existingClaim: 'x' } },
-    },
-  },
   { storage: { size: '1Gi', quota: '2GiB' } },
   { storage: { size: '2Gi', quota: '2GiB' } },
   { storage: { quota: '1MiB' } },

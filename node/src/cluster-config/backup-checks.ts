@@ -1,6 +1,7 @@
-// Contradictions among the keys for continuous archiving, encryption, backup.secondary and
-// bootstrap.from. The chart has the same in _backup-checks.tpl.
+// Checks of backup settings that compare paths, places or sizes, and so do not fit the table in
+// conflicts.ts. The chart has the same in _backup-checks.tpl.
 import { posix } from 'node:path';
+import { POD_CONFLICTS, conflictsIn } from './conflicts.ts';
 import { destinationOf, type DestinationConfig } from './destination.ts';
 import { quantityValue, quotaBytes } from './quantity.ts';
 import { hasSecondary } from './secondary.ts';
@@ -13,80 +14,6 @@ export type KeyProblem = readonly [path: string, message: string];
 export const when = (isWrong: boolean, path: string, message: string): KeyProblem[] =>
   isWrong ? [[path, message]] : [];
 
-/** Wherever the cluster runs. */
-export function backupProblems(config: ClusterConfig): KeyProblem[] {
-  const { backup, bootstrap } = config;
-  const { kind, path } = backup.destination;
-  return [
-    ...placeProblems('backup', kind, [['directory', 'path', path]]),
-    ...(backup.enabled || backup.continuous
-      ? placeProblems('backup', kind, cloudPlaces(backup.destination))
-      : []),
-    ...twoKeys('backup', backup.encryption),
-    ...twoKeys('bootstrap.from', bootstrap.from.encryption),
-    ...secondaryProblems(backup.secondary),
-    ...bootstrapProblems(config),
-  ];
-}
-
-function twoKeys(
-  section: string,
-  { secret, keyFile }: ClusterConfig['backup']['encryption'],
-): KeyProblem[] {
-  return when(
-    secret !== '' && keyFile !== '',
-    `${section}.encryption.keyFile`,
-    'cannot be combined with secret; to use several keys, put them in one of the two, one per line',
-  );
-}
-
-/** A key that its kind requires, and that no other kind uses. */
-type Place = readonly [kind: string, key: string, value: string];
-
-const cloudPlaces = ({
-  azure,
-  gcs,
-}: Pick<ClusterConfig['backup']['destination'], 'azure' | 'gcs'>): Place[] => [
-  ['azure', 'azure.account', azure.account],
-  ['azure', 'azure.container', azure.container],
-  ['gcs', 'gcs.bucket', gcs.bucket],
-];
-
-const allPlaces = (destination: DestinationConfig): Place[] => [
-  ['volume', 'volume.existingClaim', destination.volume.existingClaim],
-  ['s3', 's3.bucket', destination.s3.bucket],
-  ...cloudPlaces(destination),
-  ['directory', 'path', destination.path],
-];
-
-function placeProblems(section: string, kind: string, places: readonly Place[]): KeyProblem[] {
-  return places.flatMap(([own, key, value]) => [
-    ...when(
-      kind === own && value === '',
-      `${section}.destination.${key}`,
-      `is required with kind: ${own}`,
-    ),
-    ...when(
-      kind !== own && value !== '',
-      `${section}.destination.${key}`,
-      `has no effect with kind: ${kind}; set kind: ${own}, or remove it`,
-    ),
-  ]);
-}
-
-function secondaryProblems(secondary: ClusterConfig['backup']['secondary']): KeyProblem[] {
-  const { destination, encryption } = secondary;
-  return [
-    ...placeProblems('backup.secondary', destination.kind, allPlaces(destination)),
-    ...when(
-      destination.s3.serverSideEncryption !== 'aws:kms' && destination.s3.kmsKeyId !== '',
-      'backup.secondary.destination.s3.kmsKeyId',
-      'has no effect unless serverSideEncryption is aws:kms',
-    ),
-    ...twoKeys('backup.secondary', encryption),
-  ];
-}
-
 /** Equal for two destinations that store their backups in the same place. */
 function placeId(destination: DestinationConfig, name: string, namespace: string): string {
   if (destination.kind === 'volume')
@@ -98,28 +25,9 @@ function placeId(destination: DestinationConfig, name: string, namespace: string
   return `${place.kind} ${endpoint} ${root} ${place.prefix.replace(/^\/+|\/+$/g, '')}`;
 }
 
-function bootstrapProblems({ bootstrap: { from } }: ClusterConfig): KeyProblem[] {
-  const { kind } = from.destination;
-  const selectors = (['name', 'time', 'revision'] as const).filter((key) => Boolean(from[key]));
-  return [
-    ...placeProblems('bootstrap.from', kind, allPlaces(from.destination)),
-    ...when(
-      kind === 'none' && (selectors.length > 0 || from.cluster + from.timeline !== ''),
-      'bootstrap.from.destination.kind',
-      'is none, so the cluster would start empty; set it to backup, volume, s3, azure, gcs or directory',
-    ),
-    ...when(
-      selectors.length > 1,
-      'bootstrap.from',
-      `sets ${selectors.join(' and ')}; set only one of name, time and revision`,
-    ),
-  ];
-}
-
 /** Only where the cluster runs in pods. */
 export function podBackupProblems(config: ClusterConfig, namespace: string): KeyProblem[] {
   const { backup, bootstrap, extraVolumeMounts } = config;
-  const { kind, volume } = backup.destination;
   const { secondary } = backup;
   const idOf = (destination: DestinationConfig) => placeId(destination, config.name, namespace);
   const mounts = extraVolumeMounts.map(({ mountPath }) => String(mountPath).replace(/\/*$/, '/'));
@@ -130,21 +38,7 @@ export function podBackupProblems(config: ClusterConfig, namespace: string): Key
       `${path} is not on a volume in the pods; mount it with extraVolumes and extraVolumeMounts`,
     );
   return [
-    ...when(
-      backup.continuous && !backup.enabled,
-      'backup.continuous',
-      'needs a destination to archive to: set backup.enabled',
-    ),
-    ...when(
-      bootstrap.from.destination.kind === 'backup' && !backup.enabled,
-      'bootstrap.from.destination.kind',
-      'is backup, but backups are disabled; set backup.enabled, or name another destination',
-    ),
-    ...when(
-      backup.enabled && backup.continuous && kind === 'volume' && volume.existingClaim === '',
-      'backup.continuous',
-      'cannot use the default backup volume, which is ReadWriteOnce: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim in backup.destination.volume.existingClaim',
-    ),
+    ...conflictsIn(config, POD_CONFLICTS),
     ...when(
       hasSecondary(backup) && idOf(secondary.destination) === idOf(backup.destination),
       'backup.secondary.destination',

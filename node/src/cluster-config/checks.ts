@@ -1,8 +1,10 @@
 // Checks that span several keys: errors for conflicts, and warnings for valid but risky settings.
+// The plain conflicts are a table, in conflicts.ts.
 import { secondaryWarnings } from './secondary.ts';
 import type { ClusterConfig } from './shape.ts';
-import { backupProblems, diskWarnings, when } from './backup-checks.ts';
+import { diskWarnings, when } from './backup-checks.ts';
 import { clientProblems, clientWarnings } from './client-checks.ts';
+import { CONFLICTS, conflictsIn } from './conflicts.ts';
 import { portClash } from './local.ts';
 import { service as serviceShape } from './network.ts';
 import { noEffectWarnings } from './no-effect.ts';
@@ -10,7 +12,6 @@ import { podSpecProblems } from './pod-spec.ts';
 import { autoMemory, quantityValue, quotaBytes } from './quantity.ts';
 import { memberResources, quotaSteps } from './sizing.ts';
 import { retentionProblem } from './store.ts';
-import { managesCa } from './tls.ts';
 
 /** Flags that the kit sets or that would break its assumptions. */
 export const OWN_FLAGS: ReadonlySet<string> = new Set([
@@ -79,18 +80,13 @@ const requestsAboveLimits = (
 
 /** Conflicts between keys, each of which makes the configuration invalid. */
 export function contradictions(config: ClusterConfig, namespace = ''): Finding[] {
-  const { members, local, stopped, storage, disruptionBudget: budget, backup } = config;
+  const { members, local, storage, disruptionBudget: budget, backup } = config;
   const clash = portClash(members, local.clientPort, local.peerPort) ?? '';
   const retention = retentionProblem(config.autoCompaction) ?? '';
   const spare = Math.floor((members - 1) / 2);
   const sizeBytes = quantityValue(storage.size);
   return [
     ...when(clash !== '', 'local.peerPort', clash),
-    ...when(
-      stopped && storage.ephemeral,
-      'stopped',
-      'would delete the data, because storage.ephemeral is true; set it to false, or uninstall the cluster',
-    ),
     ...when(retention !== '', 'autoCompaction.retention', retention),
     ...when(
       budget.enabled && budget.maxUnavailable > Math.max(1, spare),
@@ -107,14 +103,7 @@ export function contradictions(config: ClusterConfig, namespace = ''): Finding[]
       'storage.templateSize',
       `exceeds storage.size (${storage.size}); set it to the size used at first installation`,
     ),
-    ...tlsProblems(config),
-    ...when(
-      backup.waitForRestore && !backup.enabled,
-      'backup.waitForRestore',
-      'requires a destination to restore from; set backup.enabled: true',
-    ),
-    ...(backup.enabled || backup.continuous ? destinationProblems(config) : []),
-    ...backupProblems(config),
+    ...conflictsIn(config, CONFLICTS),
     ...clientProblems(config, namespace),
     ...serviceProblems(config),
     ...requestsAboveLimits(['resources'], memberResources(config)),
@@ -123,44 +112,6 @@ export function contradictions(config: ClusterConfig, namespace = ''): Finding[]
     ...podSpecProblems(config.podSpec),
     ...config.extraVolumes.flatMap(volumeProblems),
     ...config.extraFlags.flatMap(flagProblems),
-  ];
-}
-
-const tlsProblems = ({ tls }: ClusterConfig): Finding[] => [
-  ...(['serverSecret', 'peerSecret', 'clientSecret'] as const).flatMap((key) =>
-    when(
-      tls.issuer === 'provided' && tls.mode !== 'plain' && tls.provided[key] === '',
-      `tls.provided.${key}`,
-      'is required with issuer: provided; set it to a Secret with tls.crt, tls.key and ca.crt',
-    ),
-  ),
-  ...when(
-    tls.caGeneration !== 1 && !managesCa(tls),
-    'tls.caGeneration',
-    'has no effect with your own CA; set it to 1. Replace the CA at its source, and Binnacle rotates to it',
-  ),
-  ...when(
-    tls.certificateGeneration !== 1 && tls.issuer === 'provided',
-    'tls.certificateGeneration',
-    'has no effect with issuer: provided; set it to 1, and put new certificates in your Secrets',
-  ),
-];
-
-function destinationProblems({ backup }: ClusterConfig): Finding[] {
-  const { s3, kind, volume } = backup.destination;
-  const wrongKind = (why: string): Finding[] => [['backup.destination.kind', `is ${kind}, ${why}`]];
-  if (kind !== 's3' && s3.bucket !== '')
-    return wrongKind('but s3.bucket is set; set kind: s3 or remove the bucket');
-  if (kind !== 'volume' && volume.existingClaim !== '')
-    return wrongKind('but volume.existingClaim is set; set kind: volume or remove the claim');
-  if (kind !== 's3') return [];
-  return [
-    ...when(s3.bucket === '', 'backup.destination.s3.bucket', 'is required with kind: s3'),
-    ...when(
-      s3.serverSideEncryption !== 'aws:kms' && s3.kmsKeyId !== '',
-      'backup.destination.s3.kmsKeyId',
-      'has no effect unless serverSideEncryption is aws:kms',
-    ),
   ];
 }
 

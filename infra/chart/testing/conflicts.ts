@@ -1,0 +1,41 @@
+// Values that break each rule of the table of conflicts.
+import {
+  CONFLICTS,
+  POD_CONFLICTS,
+  holds,
+  type Condition,
+  type Conflict,
+} from '../../../node/src/cluster-config/conflicts.ts';
+import { clusterShape } from '../../../node/src/cluster-config/index.ts';
+import type { Values } from './helm.ts';
+
+export const ALL_CONFLICTS = [...CONFLICTS, ...POD_CONFLICTS];
+
+/** Each key accepts at least one of these, besides the value that a condition excludes. */
+const SAMPLES = [
+  ...['abc', '/abc', 2, '2026-11-21T07:00:00Z', '20261121T070000Z-0a1b2c', '0001-0a1b2c3d'],
+  ...['mutual', 'volume', 'gcs', 'AES256'],
+];
+
+function valuesWith(entries: readonly (readonly [path: string, value: unknown])[]): Values {
+  const values: Record<string, unknown> = {};
+  for (const [path, value] of entries) {
+    const keys = path.split('.');
+    let section = values;
+    for (const key of keys.slice(0, -1)) section = (section[key] ??= {}) as typeof values;
+    section[keys.at(-1)!] = value;
+  }
+  return values;
+}
+
+/** @throws Error if no valid value meets the condition, for example because the key is unknown */
+function valueFor(path: string, condition: Condition): unknown {
+  const value = ('is' in condition ? [condition.is] : SAMPLES).find(
+    (one) => holds(condition, one) && clusterShape.safeParse(valuesWith([[path, one]])).success,
+  );
+  if (value === undefined) throw new Error(`${path} has no value for ${JSON.stringify(condition)}`);
+  return value;
+}
+
+export const valuesBreaking = ({ when }: Conflict): Values =>
+  valuesWith(Object.entries(when).map(([path, condition]) => [path, valueFor(path, condition)]));
