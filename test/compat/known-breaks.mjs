@@ -1,5 +1,5 @@
 // The only differences from a release that objects.mjs accepts, by the version that made them. They
-// are accepted only against earlier releases, and docs/tasks/upgrade.md has a step for each.
+// are accepted only against earlier releases, and docs/tasks/upgrade*.md has a step for each.
 export const KNOWN_BREAKS = {
   // Its client's locks and elections also stopped being reentrant, which no object shows.
   '0.6.0': [

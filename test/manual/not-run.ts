@@ -12,9 +12,13 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
   [`${PULUMI}; a scenario runs the Helm alternative`]: [
     'README#deploy-scale-and-rotate-certificates/2',
     'certificates#rotate-the-ca',
+    'certificates#after-a-leak',
+    'certificates#rotate-only-the-leaf-certificates',
+    'certificates#change-the-tls-mode',
     'disaster-recovery#restore-after-all-volumes-are-lost',
     'disaster-recovery#clone-a-cluster',
     'migrate-from-bitnami#migrate-with-an-outage/4',
+    'migrate-from-bitnami#migrate-with-an-outage/7',
   ],
   [PULUMI]: ['migrate-from-bitnami#prepare-a-pulumi-stack'],
   "needs Bitnami's chart and image": ['migrate-from-bitnami#disable-the-prestop-hook'],
@@ -29,6 +33,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
   ],
   "needs cert-manager's controllers; the certificates phase tests the change of issuer": [
     'certificates#use-cert-manager-or-your-own-certificates',
+    'certificates#use-cert-manager-or-your-own-certificates/2',
   ],
   "needs APISIX's chart and a chart registry; infra/chart/parents.serial.test.ts renders the subchart":
     [
@@ -57,7 +62,6 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
 
 /** Single lines of the other blocks, by a pattern. */
 export const NOT_RUN_LINES: readonly (readonly [line: RegExp, reason: string])[] = [
-  [/&& pulumi up$/, `${PULUMI}; the next line does the same with Helm`],
   [/^npm ci/, 'would replace the packages of the running tests'],
   [/^npm run image/, 'needs a registry; the runner builds the image and loads it into the nodes'],
 ];

@@ -2,6 +2,7 @@
 // on Linux and macOS. The examples of the help are checked in the reference pages that repeat them.
 import ts from 'typescript';
 import { expect, test } from 'vitest';
+import { blocksOf } from '../support/manual.ts';
 import { pastingProblems } from './pasting.ts';
 import { allFiles, eachNode, isTest, lineOf, sources, syntaxOf, textOf } from './tree.ts';
 import { shellTextsOf } from './typed-commands.ts';
@@ -45,6 +46,14 @@ test('the commands of every page can be pasted', () => {
       ),
     );
   expect(problems).toEqual([]);
+});
+
+test('no block deploys with both Pulumi and Helm, because pasting it would run both', () => {
+  const mixed = allFiles
+    .filter((path) => path.endsWith('.md'))
+    .flatMap((page) => blocksOf(page))
+    .filter(({ text }) => /\bpulumi up\b/.test(text) && /^helm .*(upgrade|install)/m.test(text));
+  expect(mixed.map(({ id }) => id)).toEqual([]);
 });
 
 test("the commands in the chart's notes and errors can be pasted", () => {

@@ -1,4 +1,4 @@
-// Pulumi's own engine: the one that the cluster scripts have built, or else the one on PATH.
+// Pulumi's own engine: the one that .ci/build-pulumi.sh has built, or else the one on PATH.
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';

@@ -25,10 +25,11 @@ export const certificates: OnKubernetes = {
   blocks: {
     certificates: [
       'provide-a-login-for-jobs-and-tools',
-      'change-the-tls-mode',
+      'change-the-tls-mode/2',
       'rotate-the-ca/2',
-      'after-a-leak',
-      'rotate-only-the-leaf-certificates',
+      'after-a-leak/2',
+      'rotate-only-the-leaf-certificates/2',
+      'rotate-only-the-leaf-certificates/3',
       'retired-cas',
     ],
   },
@@ -42,7 +43,7 @@ export const certificates: OnKubernetes = {
       await db.exec('ctl', 'auth', 'enable');
     };
     await db.install({ members: 1, tls: { mode: 'plain' } }, { by: withAuthentication });
-    await changeTlsMode(db, 'mutual', deploying(reader, db, 'change-the-tls-mode'));
+    await changeTlsMode(db, 'mutual', deploying(reader, db, 'change-the-tls-mode/2'));
 
     const oldCa = db.secret.entry('ca.crt');
     for (const role of ROLES) {
@@ -60,7 +61,7 @@ export const certificates: OnKubernetes = {
     await replaceCertificates(
       db,
       { caGeneration: 3, oldCaIdleMinutes: 0 },
-      { by: deploying(reader, db, 'after-a-leak') },
+      { by: deploying(reader, db, 'after-a-leak/2') },
     );
     assert.match(rotation.log, /CA rotation 3\/3/);
     const ca = db.secret.entry('ca.crt');
@@ -68,7 +69,10 @@ export const certificates: OnKubernetes = {
     await replaceCertificates(
       db,
       { certificateGeneration: 2 },
-      { by: () => reader.follow('rotate-only-the-leaf-certificates') },
+      { by: deploying(reader, db, 'rotate-only-the-leaf-certificates/2') },
+    );
+    await db.step('rotate with the plugin', { keepsPods: true }, () =>
+      reader.follow('rotate-only-the-leaf-certificates/3'),
     );
     assert.equal(db.secret.entry('ca.crt'), ca);
 

@@ -56,7 +56,7 @@ export const bitnami: OnKubernetes = {
   blocks: {
     'migrate-from-bitnami': [
       STEP,
-      ...[2, 3, 5, 6, 7].map((number) => `${STEP}/${number}`),
+      ...[2, 3, 5, 6, 8].map((number) => `${STEP}/${number}`),
       'migrate-back',
       'migrate-back/2',
     ],
@@ -79,7 +79,7 @@ export const bitnami: OnKubernetes = {
     assert.match(await reader.follow('migrate-back'), /3\.6, reversible/);
     assert.match(await reader.follow(`${STEP}/6`), /3\.7, finalized/);
     await db.exec('ctl', 'put', '/from-binnacle', 'value');
-    await changeTlsMode(db, 'mutual', deploying(reader, db, `${STEP}/7`));
+    await changeTlsMode(db, 'mutual', deploying(reader, db, `${STEP}/8`));
     await assertKeys(db, ['/from-binnacle', '/from-etcd']);
 
     const [enable = '', status = '', ...rest] = reader.take('migrate-back/2').split('\n');
@@ -89,7 +89,7 @@ export const bitnami: OnKubernetes = {
     );
     await reader.type(rest.join('\n'));
     reader.values['tls.mode=mutual'] = 'tls.mode=plain';
-    await changeTlsMode(db, 'plain', deploying(reader, db, `${STEP}/7`));
+    await changeTlsMode(db, 'plain', deploying(reader, db, `${STEP}/8`));
     await db.uninstall(() => reader.follow(`${STEP}/3`));
     await installEtcd(reader, db);
     await db.restartClients();
