@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../../../node/src/client/index.ts';
 import { startDelayingProxy } from '../../support/delaying-proxy.ts';
 import { repositoryDirectory } from '../../support/paths.ts';
-import { SHAPES, type Shape } from './shapes.ts';
+import { SHAPES, type Shape } from '../../support/transaction-shapes.ts';
 
 const CELL_MS = 3_000;
 const WARM_UP_MS = 1_000;

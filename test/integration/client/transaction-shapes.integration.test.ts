@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { Client, type Transaction } from '../../../node/src/client/index.ts';
 import { LocalTurns } from '../../../node/src/client/local-turns.ts';
-import { SHAPES } from '../../bench/contention/shapes.ts';
+import { SHAPES } from '../../support/transaction-shapes.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 
 const CALLS = 30;
