@@ -1,7 +1,7 @@
 // Azure Blob Storage, with block blobs.
 import { createHash, randomBytes } from 'node:crypto';
 import type { Readable } from 'node:stream';
-import { ContainerClient } from '@azure/storage-blob';
+import { ContainerClient, newPipeline, type RequestPolicyFactory } from '@azure/storage-blob';
 import type { AzureContainer } from '../../kubernetes/index.ts';
 import { azureLogin } from './azure-credentials.ts';
 import type {
@@ -29,6 +29,20 @@ const HINTS: Readonly<Record<string, string>> = {
   ServerBusy: 'the storage account is throttling requests',
 };
 
+/**
+ * The SDK requests its newest version of the API, which an endpoint that lags behind, such as
+ * Azurite, rejects. With a fixed version, an update of the SDK cannot break a destination.
+ */
+const SERVICE_VERSION = '2026-04-06';
+const WITH_SERVICE_VERSION: RequestPolicyFactory = {
+  create: (next) => ({
+    sendRequest(request) {
+      request.headers.set('x-ms-version', SERVICE_VERSION);
+      return next.sendRequest(request);
+    },
+  }),
+};
+
 export function azureService(place: AzureContainer): CloudService {
   const { account, container, prefix } = place;
   const endpoint = place.endpoint || `https://${account}.blob.core.windows.net`;
@@ -41,10 +55,9 @@ export function azureService(place: AzureContainer): CloudService {
     prefix,
     async connect() {
       const { credential, query } = await azureLogin(account, endpoint);
-      const options = { retryOptions: { maxTries: 1 } };
-      return new AzureClient(
-        new ContainerClient(`${endpoint}/${container}${query}`, credential, options),
-      );
+      const pipeline = newPipeline(credential, { retryOptions: { maxTries: 1 } });
+      pipeline.factories.push(WITH_SERVICE_VERSION);
+      return new AzureClient(new ContainerClient(`${endpoint}/${container}${query}`, pipeline));
     },
     failureOf,
   };

@@ -1,7 +1,7 @@
 // The large transfers of Google Cloud Storage. The SDK's download hangs when a connection closes
 // early. Its upload has one retry budget for the whole object, and fails if the response to the
 // last part is lost.
-import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import type { Agent, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import https from 'node:https';
 import { http, readText, responseTo } from '../../platform/http.ts';
 import type { Download, Part } from './cloud-service.ts';
@@ -55,11 +55,14 @@ export class GcsTransfers {
     return { body, isRange: body.statusCode === 206 };
   }
 
+  agentFor(url: string): Agent {
+    return url.startsWith('https:') ? this.httpsAgent : this.httpAgent;
+  }
+
   private send(url: string, headers: OutgoingHttpHeaders, signal: AbortSignal, body?: Buffer) {
-    const options = { method: body === undefined ? 'GET' : 'PUT', headers, signal };
-    const request = url.startsWith('https:')
-      ? https.request(url, { ...options, agent: this.httpsAgent })
-      : http.request(url, { ...options, agent: this.httpAgent });
+    const method = body === undefined ? 'GET' : 'PUT';
+    const options = { method, headers, signal, agent: this.agentFor(url) };
+    const request = (url.startsWith('https:') ? https : http).request(url, options);
     return responseTo(request.end(body));
   }
 }

@@ -1,6 +1,7 @@
 // Google Cloud Storage, with its JSON API and Application Default Credentials.
 import { createHash } from 'node:crypto';
 import { Storage, type Bucket } from '@google-cloud/storage';
+import { GoogleAuth, PassThroughClient } from 'google-auth-library';
 import { messageOf } from '../../base/index.ts';
 import type { GcsBucket } from '../../kubernetes/index.ts';
 import {
@@ -20,6 +21,13 @@ import { urlOf } from './urls.ts';
 const LOGIN_URLS = ['oauth2', 'www', 'sts', 'iamcredentials'].map(
   (name) => `https://${name}.googleapis.com`,
 );
+/** The scopes that the SDK requests by default. */
+const SCOPES = ['iam', 'cloud-platform', 'devstorage.full_control'].map(
+  (name) => `https://www.googleapis.com/auth/${name}`,
+);
+/** Objects need no project. Without one, the SDK would run gcloud to find it. */
+const PROJECT_ID = 'unused';
+const REQUEST_TIMEOUT_MS = 60_000;
 const FIELDS = 'kind,nextPageToken,items(name,size,timeCreated)';
 /** This timeout only closes the connection of an upload that was already abandoned. */
 const UPLOAD_TIMEOUT_MS = 30 * 60_000;
@@ -43,29 +51,49 @@ interface Listed {
   readonly items?: readonly { name: string; size: string; timeCreated: string }[];
 }
 
+/** The SDK parses the body only if its content type is JSON. */
+function listingIn(response: unknown): Listed {
+  const { data } = response as { data?: Listed | string }; // the fields that were requested
+  try {
+    return (typeof data === 'string' ? (JSON.parse(data) as Listed | null) : data) ?? {};
+  } catch {
+    return {};
+  }
+}
+
 class GcsClient implements CloudClient {
+  private readonly auth: GoogleAuth;
   private readonly bucket: Bucket;
+  private readonly uploadBucket: Bucket;
   private readonly transfers: GcsTransfers;
   private readonly objectsUrl: string;
-  /** Only an emulator has no TLS, and it gets no token. */
-  private readonly isAnonymous: boolean;
 
   constructor(apiEndpoint: string, name: string) {
-    this.isAnonymous = !apiEndpoint.startsWith('https:');
-    const storage = new Storage({
-      apiEndpoint,
-      useAuthWithCustomEndpoint: !this.isAnonymous,
-      // Objects need no project. Without one, the SDK would run gcloud to find it.
-      projectId: 'unused',
-      retryOptions: { autoRetry: false },
-      timeout: 60_000,
+    // Only an emulator has no TLS, and it gets no token.
+    const isAnonymous = !apiEndpoint.startsWith('https:');
+    this.auth = new GoogleAuth({
+      scopes: SCOPES,
+      projectId: PROJECT_ID,
+      ...(isAnonymous && { authClient: new PassThroughClient() }),
     });
-    const proxy = proxyOf(apiEndpoint)?.url.href;
-    // The SDK prefers HTTP_PROXY even for HTTPS.
-    if (proxy !== undefined)
-      storage.interceptors.push({ request: (options) => ({ uri: '', ...options, proxy }) });
-    this.bucket = storage.bucket(name);
-    this.transfers = new GcsTransfers(proxy);
+    this.transfers = new GcsTransfers(proxyOf(apiEndpoint)?.url.href);
+    const agent = this.transfers.agentFor(apiEndpoint);
+    // The SDK ignores the timeout of a single request.
+    const bucketWithTimeout = (timeout: number): Bucket => {
+      const storage = new Storage({
+        apiEndpoint,
+        authClient: this.auth,
+        useAuthWithCustomEndpoint: !isAnonymous,
+        projectId: PROJECT_ID,
+        retryOptions: { autoRetry: false },
+        timeout,
+      });
+      // The SDK's own agent prefers HTTPS_PROXY even for HTTP.
+      storage.interceptors.push({ resolved: async (options) => ({ ...options, agent }) });
+      return storage.bucket(name);
+    };
+    this.bucket = bucketWithTimeout(REQUEST_TIMEOUT_MS);
+    this.uploadBucket = bucketWithTimeout(UPLOAD_TIMEOUT_MS);
     this.objectsUrl = `${apiEndpoint}/storage/v1/b/${name}/o`;
   }
 
@@ -80,8 +108,7 @@ class GcsClient implements CloudClient {
       ...(from && { startOffset: from }),
       ...(token && { pageToken: token }),
     });
-    // The fields that were requested.
-    const { kind, items = [], nextPageToken } = response as Listed;
+    const { kind, items = [], nextPageToken } = listingIn(response);
     // Otherwise the web page of a console or proxy would look like an empty bucket.
     if (kind !== 'storage#objects')
       throw new Error('the endpoint is not the Cloud Storage JSON API. Check its URL and port');
@@ -98,8 +125,8 @@ class GcsClient implements CloudClient {
     await this.authorization();
     const md5Hash = createHash('md5').update(bytes).digest('base64');
     // The service checks the hash. The SDK's validation would delete the object after a mismatch.
-    const options = { resumable: false, validation: false, timeout: UPLOAD_TIMEOUT_MS };
-    await this.bucket.file(key).save(bytes, { ...options, metadata: { md5Hash } });
+    const options = { resumable: false, validation: false, metadata: { md5Hash } };
+    await this.uploadBucket.file(key).save(bytes, options);
   }
 
   async startUpload(key: string): Promise<string> {
@@ -131,9 +158,8 @@ class GcsClient implements CloudClient {
    * token is cached.
    */
   private async authorization(): Promise<Record<string, string>> {
-    if (this.isAnonymous) return {};
     try {
-      return await this.bucket.storage.authClient.getRequestHeaders();
+      return Object.fromEntries(await this.auth.getRequestHeaders());
     } catch (error) {
       throw identityError(error);
     }
