@@ -5,6 +5,11 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      all:
+        description: Pass --all to .ci/run, as a release requires.
+        type: boolean
+        default: false
   # Adds what only --all runs.
   schedule:
     - cron: '17 3 * * 1'
@@ -23,11 +28,11 @@ jobs:
         runner: [macos-15, ubuntu-24.04-arm]
         command: [start, test]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
           node-version: 22
       - if: matrix.command == 'start'
@@ -63,21 +68,21 @@ jobs:
           - phases: ${{ github.event_name != 'schedule' && 'extra' || '' }}
           - phases: ${{ github.event_name != 'schedule' && 'memory-extra' || '' }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           # The compat phase installs released versions from the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
           node-version: 22
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version-file: test/conformance/go.mod
           cache-dependency-path: test/conformance/**/go.sum
       # The e2e phase runs the README's commands, here with Pulumi's own plugins.
       - if: matrix.phases == 'e2e pulumi' || matrix.phases == 'tutorial'
-        uses: pulumi/actions@v6
+        uses: pulumi/actions@8582a9e8cc630786854029b4e09281acd6794b58 # v6.6.1
       - if: matrix.phases == 'e2e pulumi' || matrix.phases == 'tutorial'
         run: sudo apt-get update -qq
       - name: Install the control plane
@@ -93,4 +98,5 @@ jobs:
       # Some tests need root, and a skipped test fails its phase.
       - run: >-
           sudo -E env "PATH=$PATH" .ci/run
-          ${{ github.event_name == 'schedule' && '--all' || '' }} ${{ matrix.phases }}
+          ${{ (inputs.all || github.event_name == 'schedule') && '--all' || '' }}
+          ${{ matrix.phases }}

@@ -56,7 +56,24 @@ test('the workflow runs every phase, and with --all on a schedule', () => {
   };
   expect(jobs.test.strategy.matrix.phases.flatMap(words).sort()).toEqual(phases.toSorted());
   expect(on.schedule).toHaveLength(1);
-  expect(jobs.test.steps.at(-1)?.run).toMatch(/ \.ci\/run .*'schedule' && '--all'.*matrix\.phases/);
+  expect(jobs.test.steps.at(-1)?.run).toMatch(
+    / \.ci\/run .*'schedule'\) && '--all'.*matrix\.phases/,
+  );
+});
+
+test('a release waits for the tests, which run with --all', () => {
+  const { jobs } = parse(textOf('.github/workflows/release.yaml'));
+  expect(jobs.release.needs).toBe('test');
+  expect(jobs.test).toEqual({ uses: './.github/workflows/test.yaml', with: { all: true } });
+  const { steps } = parse(textOf('.github/workflows/test.yaml')).jobs.test;
+  expect(steps.at(-1).run).toMatch(/\(inputs\.all \|\| .*\) && '--all'/);
+});
+
+test('every action is pinned by commit', () => {
+  const workflows = allFiles.filter((path) => path.startsWith('.github/workflows/'));
+  const actions = workflows.flatMap((path) => textOf(path).match(/uses: [^.].*/g) ?? []);
+  expect(actions).not.toEqual([]);
+  expect(actions.filter((line) => !/@[0-9a-f]{40} # v/.test(line))).toEqual([]);
 });
 
 test("the workflow runs both of the README's commands on macOS and arm64 Linux", () => {

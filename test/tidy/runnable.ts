@@ -23,10 +23,12 @@ const scriptsOf = (path: string) =>
 const scripts = { ...scriptsOf('infra/package.json'), ...scriptsOf('package.json') };
 const NPM_COMMANDS = [
   'version',
+  'audit',
   'ci',
   'cit',
   'install',
   'pack',
+  'pkg',
   'publish',
   'start',
   'stop',
