@@ -7,6 +7,7 @@ import { basename, join, resolve } from 'node:path';
 import {
   build,
   type BuildOptions,
+  type Metafile,
   type OnResolveResult,
   type OutputFile,
   type Plugin,
@@ -22,6 +23,7 @@ import {
   PASSWORD_THREAD,
   PROJECT,
 } from './paths.ts';
+import { lazyCommonJs } from './lazy-commonjs.ts';
 import { linePartsOf, type LineMap } from './line-map.ts';
 import { Problem } from './problem.ts';
 
@@ -114,7 +116,11 @@ export async function bundle(target: keyof typeof TARGETS = 'image'): Promise<Bu
       ...OPTIONS,
       entryPoints: { binnacle: entry },
       banner: { js: [...interpreter, REQUIRE].join('\n') },
-      plugins: [...plugins, redirect(CTL_COMMAND, { path: `./${CTL_PROGRAM}`, external: true })],
+      plugins: [
+        ...plugins,
+        lazyCommonJs,
+        redirect(CTL_COMMAND, { path: `./${CTL_PROGRAM}`, external: true }),
+      ],
     }),
     build({
       ...OPTIONS,
@@ -134,38 +140,41 @@ export async function bundle(target: keyof typeof TARGETS = 'image'): Promise<Bu
   ]).catch(() => {
     throw new Problem('failed to bundle the sources; see the errors above');
   });
-  const pageFiles = await page;
-  const inside = built.flatMap(({ metafile }) =>
-    Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs)),
-  );
-  const packages = new Set(
-    inside.map(packageDirectory).filter((directory) => directory !== undefined),
-  );
+  const { files: pageFiles, metafile: pageMetafile } = await page;
+  const metafiles = [...built.map(({ metafile }) => metafile), pageMetafile];
   return {
     files: new Map([...withPlaces(built.flatMap(({ outputFiles }) => outputFiles)), ...pageFiles]),
-    packages: [...packages].sort(),
+    packages: packagesIn(metafiles.flatMap(({ outputs }) => Object.values(outputs))),
   };
 }
 
+/** The sorted directories of the packages that these output files contain. */
+export function packagesIn(outputs: readonly Metafile['outputs'][string][]): string[] {
+  const sources = outputs.flatMap(({ inputs }) => Object.keys(inputs));
+  return [...new Set(sources.flatMap((source) => packageDirectory(source) ?? []))].sort();
+}
+
 /** The static files of `binnacle console`, which node/src/console/page-files.ts loads. */
-async function consolePage(): Promise<Map<string, Uint8Array>> {
-  const { outputFiles } = await build({
+async function consolePage(): Promise<{ files: Map<string, Uint8Array>; metafile: Metafile }> {
+  const { outputFiles, metafile } = await build({
     absWorkingDir: PROJECT,
     entryPoints: [join(CONSOLE_PAGE, 'program.ts')],
     write: false,
     bundle: true,
+    metafile: true,
     minify: true,
     format: 'esm',
     target: 'es2023',
     logLevel: 'warning',
   });
   const read = (name: string): Uint8Array => readFileSync(join(CONSOLE_PAGE, name));
-  return new Map([
+  const files = new Map([
     ['binnacle-console.html', read('index.html')],
     ['binnacle-console-style.css', read('style.css')],
     ['binnacle-console-icon.svg', read('icon.svg')],
     ...outputFiles.map(({ contents }) => ['binnacle-console.js', contents] as const),
   ]);
+  return { files, metafile };
 }
 
 /** Replaces the source maps (2 MB) with a compact line map of our own sources. */

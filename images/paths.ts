@@ -9,6 +9,8 @@ export const OUTPUT = at('../.binnacle/image');
 export const SOURCES = at('./binnacle');
 export const ETCD_SOURCES = at('./etcd');
 export const BITNAMI_SOURCES = at('./bitnami');
+/** A copy, because the package can be built where no Node.js package is installed. */
+export const NODE_LICENSE = at('./node/LICENSE');
 export const BITNAMI_ENTRY = at('./bitnami/entry.ts');
 export const ENTRY = at('./binnacle/entry.ts');
 export const PASSWORD_THREAD = at('../node/src/platform/crypto/password-thread.ts');

@@ -54,6 +54,8 @@ done
 rm -rf "$root"/usr/lib/*/gconv "$root"/usr/lib/*/audit
 find "$root/usr/share/doc" -mindepth 2 ! -type d ! -name copyright -delete
 find "$root/usr/share/doc" -type d -empty -delete
+# Debian's copyright files refer to these texts instead of repeating them.
+cp -a /usr/share/common-licenses "$root/usr/share/"
 # Fail now if a library is missing, instead of when the container starts.
 ls "$root"/usr/lib/*-linux-gnu/libatomic.so.1 \
   "$root"/usr/lib/*-linux-gnu/libstdc++.so.6 \

@@ -1,8 +1,9 @@
 // Bundles the public libraries as CommonJS, which works with every Node.js version and compiler
 // setting and gives `import` and `require` the same classes.
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { build, type Plugin } from 'esbuild';
+import { join, relative } from 'node:path';
+import { build, type OutputFile, type Plugin } from 'esbuild';
+import { packagesIn } from '../bundle.ts';
 import { ENTRIES, LIBRARY, PROJECT } from './paths.ts';
 
 /** Resolves server files, such as the password worker, relative to the server bundle. */
@@ -26,14 +27,30 @@ const entriesApart: Plugin = {
   },
 };
 
-export async function writeLibrary(): Promise<void> {
+export interface Library {
+  readonly files: readonly OutputFile[];
+  /** The packages that any entry point bundles; see `Bundle.packages`. */
+  readonly packages: readonly string[];
+  /** Those of the client alone. */
+  readonly clientPackages: readonly string[];
+}
+
+export async function writeLibrary(): Promise<Library> {
   mkdirSync(LIBRARY, { recursive: true });
   writeFileSync(join(LIBRARY, 'package.json'), '{ "type": "commonjs" }\n');
-  await build({
+  const library = await bundleLibrary();
+  for (const { path, contents } of library.files) writeFileSync(path, contents);
+  return library;
+}
+
+export async function bundleLibrary(): Promise<Library> {
+  const { outputFiles, metafile } = await build({
     absWorkingDir: PROJECT,
     entryPoints: ENTRIES,
     outdir: LIBRARY,
     bundle: true,
+    write: false,
+    metafile: true,
     // Pulumi identifies resources by class, so the user's copy must be used. Everything else is
     // bundled, because some dependencies have install scripts that npm warns about.
     external: ['@pulumi/*'],
@@ -47,4 +64,10 @@ export async function writeLibrary(): Promise<void> {
     legalComments: 'eof',
     logLevel: 'warning',
   });
+  const client = metafile.outputs[relative(PROJECT, join(LIBRARY, 'client.js'))]!;
+  return {
+    files: outputFiles,
+    packages: packagesIn(Object.values(metafile.outputs)),
+    clientPackages: packagesIn([client]),
+  };
 }

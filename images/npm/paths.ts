@@ -9,6 +9,7 @@ export const SERVER = at('../../dist/server');
 export const LIBRARY = at('../../dist/lib');
 /** Tells node/bin/node which Node.js version to download. */
 export const NODE_PACKAGES = at('../../dist/node-packages.txt');
+export const NOTICES = at('../../dist/THIRD-PARTY-NOTICES.txt');
 /** What the BinnacleImage component builds the image from. */
 export const IMAGE_CONTENTS = at('../../dist/lib/image.json.br');
 /** The package `binnacle-client`. */

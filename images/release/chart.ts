@@ -19,6 +19,7 @@ interface ChartFile {
   readonly name: string;
   readonly version: string;
   readonly description: string;
+  readonly sources?: readonly string[];
 }
 
 /**
@@ -38,13 +39,14 @@ export function packChart(directory: string, { epochSeconds }: Source): string {
 export function addChart(layout: Layout, path: string, { epochSeconds }: Source): Descriptor {
   const text = readFileSync(join(PROJECT, CHART, 'Chart.yaml'), 'utf8');
   const chart = parse(text) as ChartFile; // Helm has already validated it
-  const { name, version, description } = chart;
+  const { name, version, description, sources: [source] = [] } = chart;
   return layout.manifest(
     layout.blob(CONFIG, JSON.stringify(chart)),
     [layout.blob(CONTENT, readFileSync(path))],
     {
       'org.opencontainers.image.created': new Date(epochSeconds * 1000).toISOString(),
       'org.opencontainers.image.description': description,
+      ...(source !== undefined && { 'org.opencontainers.image.source': source }),
       'org.opencontainers.image.title': name,
       'org.opencontainers.image.version': version,
     },

@@ -22,7 +22,7 @@ interface Bill {
 export async function packNpm(directory: string, source: Source): Promise<string[]> {
   // Packing the project builds both.
   const full = pack('.', directory, source);
-  writeBill(full, billOf(full, source, (await bundle()).packages));
+  writeBill(full, billOf(full, source, (await bundle('package')).packages));
   const client = pack('./dist/client', directory, source);
   const bill = billOf(client, source, []);
   bill.metadata.component.name = 'binnacle-client';

@@ -1,8 +1,11 @@
 // Checks the image's contents from its archive.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { ImageArchive } from '../../images/archive.ts';
+import { NOTICES_FILE } from '../../images/notices.ts';
+import { repositoryUrl } from '../../images/repository.ts';
+import { withoutNotice } from '../../images/testing/notices.ts';
 import { repositoryDirectory } from '../support/paths.ts';
 import type { Report } from '../support/report.ts';
 
@@ -38,6 +41,7 @@ export async function testContents(
     ]);
     const labels = config.Labels ?? {};
     assert.equal(labels['org.opencontainers.image.title'], 'Binnacle');
+    assert.equal(labels['org.opencontainers.image.source'], repositoryUrl());
     assert.equal(labels['org.opencontainers.image.licenses'], 'Apache-2.0');
     assert.equal(labels['org.opencontainers.image.version'], versionOf('package.json'));
     assert.match(labels['org.opencontainers.image.revision'] ?? '', /^[0-9a-f]{40}(-changed)?$/);
@@ -81,6 +85,9 @@ export async function testContents(
   await report.test(`${architecture}: the bill of materials lists what is inside`, async () => {
     testSbom(image, architecture);
   });
+  await report.test(`${architecture}: everything inside has its license`, async () => {
+    testLicenses(image, 'usr/lib/binnacle/', 'usr/share/doc/binnacle/');
+  });
 }
 
 export async function testDropInContents(
@@ -101,6 +108,7 @@ export async function testDropInContents(
     const elfMachine = (path: string): number => dropIn.files.get(path)!.data.readUInt16LE(18);
     assert.equal(elfMachine('usr/bin/bash'), elfMachine('usr/local/bin/node'));
     testSbom(dropIn, architecture);
+    testLicenses(dropIn, 'usr/lib/binnacle/', 'usr/share/doc/binnacle/');
     assert.match(dropIn.files.get(SBOM)!.data.toString(), /"name": "bash"/);
   });
 }
@@ -113,12 +121,29 @@ export async function testBitnamiContents(
   const { architecture, config } = image.config;
   await report.test(`${architecture}: the Bitnami variant has its user and paths`, async () => {
     assert.equal(image.layers.length, dropIn.layers.length + 1);
+    testLicenses(image, 'opt/bitnami/lib/binnacle/', 'opt/bitnami/lib/binnacle/');
     assert.equal(config.User, '1001');
     assert.deepEqual(config.Entrypoint, ['/opt/bitnami/scripts/etcd/entrypoint.sh']);
     assert.equal(image.files.get('bitnami/etcd/data')!.mode & 0o777, 0o775);
     assert.equal(image.files.get('opt/bitnami/lib/binnacle/binnacle.mjs')!.mode & 0o777, 0o755);
     assert.ok(![...dropIn.files.keys()].some((path) => path.includes('bitnami')));
   });
+}
+
+function testLicenses(image: ImageArchive, codeDirectory: string, noticesDirectory: string): void {
+  const textOf = (path: string): string | undefined => image.files.get(path)?.data.toString();
+  const paths = [...image.files.keys()];
+  const code = paths.filter((path) => path.startsWith(codeDirectory)).map((path) => textOf(path)!);
+  assert.deepEqual(withoutNotice(code, textOf(noticesDirectory + NOTICES_FILE)), []);
+  assert.match(textOf('usr/share/doc/node/LICENSE') ?? '', /^Node\.js is licensed/);
+  for (const status of paths.filter((path) => path.startsWith('var/lib/dpkg/status.d/'))) {
+    const name = basename(status);
+    // GCC's packages share one directory, by a link.
+    const shared = image.files.get(`usr/share/doc/${name}`)?.target || name;
+    const copyright = textOf(`usr/share/doc/${shared}/copyright`) ?? assert.fail(name);
+    for (const [cited] of copyright.matchAll(/usr\/share\/common-licenses\/[\w.-]*\w/g))
+      assert.ok(image.files.has(cited), `${name} cites /${cited}`);
+  }
 }
 
 function testSbom(image: ImageArchive, architecture: string): void {
@@ -148,9 +173,6 @@ function testSbom(image: ImageArchive, architecture: string): void {
     );
     const status = image.files.get(`var/lib/dpkg/status.d/${name}`)!.data.toString('utf8');
     assert.ok(status.includes(`\nVersion: ${library!.version}\n`), name);
-    // GCC's packages share one directory, by a link.
-    const shared = image.files.get(`usr/share/doc/${name}`)?.target || name;
-    assert.ok(image.files.has(`usr/share/doc/${shared}/copyright`), `${name}: its licence`);
   }
   const node = sbom.components.find(({ name }) => name === 'node');
   assert.equal(node?.hashes?.length, 2, 'a hash for each architecture');

@@ -5,9 +5,12 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { cpSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { addChart, packChart } from '../../images/release/chart.ts';
 import { Layout } from '../../images/release/layout.ts';
 import { sourceOf } from '../../images/source.ts';
+import { tarEntries } from '../../images/tar.ts';
+import { withoutNotice } from '../../images/testing/notices.ts';
 import { oracle, repositoryDirectory } from '../support/paths.ts';
 import { freePorts } from '../../node/src/platform/testing/ports.ts';
 import { Background, run } from '../support/process.ts';
@@ -81,6 +84,7 @@ export async function testRelease(report: Report, test: ReleaseTest): Promise<vo
       await server.stop();
     }
   });
+  await report.test('both npm packages have their notices', async () => checkNpmNotices(first));
   await report.test('a changed file is found out', () => findsChange(first));
   await report.test('the chart has the same bytes when made again', async () => {
     const again = join(directory, 'again');
@@ -101,6 +105,18 @@ export async function testRelease(report: Report, test: ReleaseTest): Promise<vo
     );
     assert.deepEqual(differentFiles(RELEASE, first, made), []);
   });
+}
+
+function checkNpmNotices(release: string): void {
+  const archives = filesOf(release).filter((name) => /^npm\/.*\.tgz$/.test(name));
+  assert.equal(archives.length, 2);
+  for (const name of archives) {
+    const entries = tarEntries(gunzipSync(readFileSync(join(release, name))));
+    const textsOf = (pattern: RegExp): string[] =>
+      entries.filter(({ path }) => pattern.test(path)).map(({ data }) => data.toString());
+    const [notices] = textsOf(/\/THIRD-PARTY-NOTICES\.txt$/);
+    assert.deepEqual(withoutNotice(textsOf(/\.[cm]?js$/), notices), [], name);
+  }
 }
 
 /** Whether cosign rejects the checksum file after one digit is changed. */
