@@ -2,7 +2,7 @@
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { VERSION } from '../../node/src/cluster-config/index.ts';
 import { OTHER_CHARTS, PARENT_VALUES } from '../../node/src/cluster-config/other-charts.ts';
-import { needsHelm, type Values } from './testing/helm.ts';
+import { needsHelm, valuesAt } from './testing/helm.ts';
 import { ParentChart } from './testing/parent.ts';
 
 const parent = new ParentChart();
@@ -12,18 +12,6 @@ beforeEach(needsHelm);
 const MIB = 2 ** 20;
 const variable = (name: string, value: unknown) => ({ extraEnvVars: [{ name, value }] });
 const quota = (bytes: number) => variable('ETCD_QUOTA_BACKEND_BYTES', String(bytes));
-
-/** Values that set each dotted path. */
-function valuesAt(entries: readonly (readonly [string, unknown])[]): Values {
-  const values: Record<string, unknown> = {};
-  for (const [path, value] of entries) {
-    const keys = path.split('.');
-    let section = values;
-    for (const key of keys.slice(0, -1)) section = (section[key] ??= {}) as typeof values;
-    section[keys.at(-1)!] = value;
-  }
-  return values;
-}
 
 /** A value for each key that is honored, and the text that it puts in the members' settings. */
 const HONORED: readonly (readonly [path: string, value: unknown, effect: string])[] = [

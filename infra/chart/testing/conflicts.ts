@@ -7,7 +7,7 @@ import {
   type Conflict,
 } from '../../../node/src/cluster-config/conflicts.ts';
 import { clusterShape } from '../../../node/src/cluster-config/index.ts';
-import type { Values } from './helm.ts';
+import { valuesAt, type Values } from './helm.ts';
 
 export const ALL_CONFLICTS = [...CONFLICTS, ...POD_CONFLICTS];
 
@@ -17,25 +17,14 @@ const SAMPLES = [
   ...['mutual', 'volume', 'gcs', 'AES256'],
 ];
 
-function valuesWith(entries: readonly (readonly [path: string, value: unknown])[]): Values {
-  const values: Record<string, unknown> = {};
-  for (const [path, value] of entries) {
-    const keys = path.split('.');
-    let section = values;
-    for (const key of keys.slice(0, -1)) section = (section[key] ??= {}) as typeof values;
-    section[keys.at(-1)!] = value;
-  }
-  return values;
-}
-
 /** @throws Error if no valid value meets the condition, for example because the key is unknown */
 function valueFor(path: string, condition: Condition): unknown {
   const value = ('is' in condition ? [condition.is] : SAMPLES).find(
-    (one) => holds(condition, one) && clusterShape.safeParse(valuesWith([[path, one]])).success,
+    (one) => holds(condition, one) && clusterShape.safeParse(valuesAt([[path, one]])).success,
   );
   if (value === undefined) throw new Error(`${path} has no value for ${JSON.stringify(condition)}`);
   return value;
 }
 
 export const valuesBreaking = ({ when }: Conflict): Values =>
-  valuesWith(Object.entries(when).map(([path, condition]) => [path, valueFor(path, condition)]));
+  valuesAt(Object.entries(when).map(([path, condition]) => [path, valueFor(path, condition)]));

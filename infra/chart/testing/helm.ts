@@ -86,3 +86,15 @@ export async function notes(values: Values): Promise<string> {
   const found = objects.find(({ metadata }) => metadata.name === 'notes');
   return (found as unknown as { data: { text: string } }).data.text; // the ConfigMap above
 }
+
+/** Values that set each dotted path. */
+export function valuesAt(entries: readonly (readonly [string, unknown])[]): Values {
+  const values: Record<string, unknown> = {};
+  for (const [path, value] of entries) {
+    const keys = path.split('.');
+    let section = values;
+    for (const key of keys.slice(0, -1)) section = (section[key] ??= {}) as typeof values;
+    section[keys.at(-1)!] = value;
+  }
+  return values;
+}
