@@ -3,6 +3,7 @@ import k8s from '@pulumi/kubernetes';
 import type * as pulumi from '@pulumi/pulumi';
 import type { Access } from '../objects/access.ts';
 import type { ClusterSetup } from '../objects/index.ts';
+import { unlessNew } from './workarounds/known-value.ts';
 import { DISPOSABLE } from './workarounds/provider-options.ts';
 import type { Settings } from './settings/index.ts';
 
@@ -34,8 +35,8 @@ export function declareRole(
   const role = new k8s.rbac.v1.Role(`${name}-role${suffix}`, rules, opts);
   const afterRole = { ...opts, dependsOn: role };
   // A preview sends a dry run of each object, which fails for a tenant while the Role does not
-  // exist. The Role's ID is unknown until then, and the provider skips objects with unknown values.
-  const subjects = role.id.apply(() => binding.subjects);
+  // exist. The provider skips the dry run of an object with an unknown value.
+  const subjects = binding.subjects.apply((known) => unlessNew(role, known));
   return [
     role,
     new k8s.rbac.v1.RoleBinding(
