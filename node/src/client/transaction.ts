@@ -90,9 +90,14 @@ export class Transaction {
     return this.#isCompacted;
   }
 
-  /** @internal The keys that the run has both read and written. */
-  get updatedKeys(): string[] {
-    return [...this.#writes.keys()].filter((id) => this.#reads.has(id));
+  /** @internal */
+  get readKeys(): string[] {
+    return [...this.#reads.keys()];
+  }
+
+  /** @internal */
+  get writtenKeys(): string[] {
+    return [...this.#writes.keys()];
   }
 
   /** Returns the value, or undefined if the key does not exist. */
@@ -202,7 +207,7 @@ export class Transaction {
    */
   async commit(readsOnConflict: boolean): Promise<{ snapshot?: Snapshot } | undefined> {
     if (this.#writes.size + this.#required.length === 0) return undefined;
-    const ids = readsOnConflict ? [...this.#reads.keys()] : [];
+    const ids = readsOnConflict ? this.readKeys : [];
     const rereads = ids.map((id) => op.get(keyOf(id)));
     const required = this.#client.txn().if(...this.#required);
     // The recheck is omitted without conditions, so that 128 reads stay within the limit of
