@@ -38,21 +38,23 @@ export class Checkout {
     return Checkout.#install(directory);
   }
 
+  /** @param installed a checkout that has the packages of that commit's package-lock.json */
   static async ofCommit(
     commit: string,
     directory: string,
     repository = repositoryDirectory,
+    installed = repositoryDirectory,
   ): Promise<Checkout> {
     await succeed('git', ['clone', '--quiet', '--no-checkout', repository, directory]);
     await succeed('git', ['checkout', '--quiet', commit], { cwd: directory });
-    return Checkout.#install(directory);
+    return Checkout.#install(directory, installed);
   }
 
   /** Like `npm ci`, which also creates the settings files. */
-  static async #install(directory: string): Promise<Checkout> {
+  static async #install(directory: string, installed = repositoryDirectory): Promise<Checkout> {
     for (const modules of MODULES)
-      if (existsSync(join(repositoryDirectory, modules)))
-        symlinkSync(join(repositoryDirectory, modules), join(directory, modules));
+      if (existsSync(join(installed, modules)))
+        symlinkSync(join(installed, modules), join(directory, modules));
     await succeed('npm', ['run', 'build:infra'], { cwd: directory });
     return new Checkout(directory);
   }

@@ -12,10 +12,11 @@ import { delimiter, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
 import { engineEnvironment, isBuiltFromSource } from '../../../infra/components/testing/engine.ts';
+import { repositoryDirectory } from '../../support/paths.ts';
 import { Background, type RunOptions } from '../../support/process.ts';
 import { KIND_CLUSTER } from '../cluster/kind.ts';
 import type { Namespace } from '../cluster/namespace.ts';
-import { RELEASES, type Version } from '../cluster/releases.ts';
+import { RELEASES, rootOf, type Version } from '../cluster/releases.ts';
 import { print } from '../commands.ts';
 import { Checkout, STACK } from './checkout.ts';
 import type { Config, Installer } from './installer.ts';
@@ -105,7 +106,7 @@ export class Pulumi implements Installer {
     const directory = mkdtempSync(join(this.#namespace.directory, 'checkout-'));
     const next = await (version === 'current'
       ? Checkout.copyTo(directory)
-      : Checkout.ofCommit(RELEASES[version], directory));
+      : Checkout.ofCommit(RELEASES[version], directory, repositoryDirectory, rootOf(version)));
     const isNew = this.#version === undefined;
     if (!isNew) copyFileSync(this.checkout.path(STACK), next.path(STACK));
     this.checkout = next;
