@@ -24,7 +24,7 @@ const LONGEST_TURN_MS = 2_000;
  * to race. It pauses only once: a call that paused after every conflict would starve.
  */
 const CONFLICTS_BEFORE_PAUSE = 4;
-const LONGEST_PAUSE_MS = 200;
+const LONGEST_PAUSE_MS = 300;
 
 interface Deps {
   readonly client: KvClient;
