@@ -29,8 +29,10 @@ import { withoutLibatomic } from './runtime.ts';
  * included.
  */
 const ARCHIVE_LIMIT_BYTES = 10_000_000;
-/** The repository has far more. */
-const FILE_LIMIT = 200;
+/** The number of the server's chunks follows its lazy imports, so only the size limits them. */
+const CHUNK = /^dist\/server\/binnacle-[A-Z0-9]{8}\.mjs$/;
+/** Of the other files. More of them means that stray files were included. */
+const FILE_LIMIT = 40;
 
 const { values: options, positionals } = parseArgs({
   options: { nodes: { type: 'boolean' } },
@@ -86,7 +88,8 @@ async function pack(directory: string): Promise<string> {
   const { filename, files } = first!;
   const path = join(dir, filename);
   console.log(`  ${files.length} files, ${(statSync(path).size / 1e6).toFixed(1)} MB`);
-  assert.ok(files.length < FILE_LIMIT, `${files.length} files`);
+  const others = files.map((file) => file.path).filter((name) => !CHUNK.test(name));
+  assert.ok(others.length < FILE_LIMIT, others.join(' '));
   assert.ok(statSync(path).size < ARCHIVE_LIMIT_BYTES, `${statSync(path).size} bytes`);
   const sources = files.filter((file) => /(?<!\.d)\.ts$/.test(file.path));
   assert.deepEqual(sources, [], 'Node refuses TypeScript below node_modules');
