@@ -37,8 +37,14 @@ export class Ledger {
   /**
    * What is wrong with the keys below `prefix`; nothing when every acknowledged write is there,
    * once.
+   * @param untilReported for a writer in another process, whose report of a write can arrive after
+   * the response that contains its key
    */
-  async verify(client: Client, prefix: string): Promise<string[]> {
+  async verify(
+    client: Client,
+    prefix: string,
+    untilReported?: () => Promise<void>,
+  ): Promise<string[]> {
     const found = new Map<string, KeyValue>();
     // A write that is acknowledged during the read may or may not be included.
     const acknowledged = this.writes.filter(({ key }) => key.startsWith(prefix));
@@ -46,6 +52,7 @@ export class Ledger {
       found.set(kv.keyText(), kv);
     }
     const wrong = acknowledged.flatMap((write) => this.#wrongWith(write, found.get(write.key)));
+    await untilReported?.();
     const known = new Set(this.writes.map(({ key }) => key));
     for (const key of found.keys()) {
       if (!known.has(key) && !this.unknown.has(key)) wrong.push(`nobody wrote ${key}`);

@@ -84,7 +84,7 @@ export class Bystander implements Disposable {
   async verify(client: Client, wasRestored: boolean): Promise<void> {
     const isKept = ({ revision }: Write) => !this.ledger.isRolledBack(revision);
     await this.untilProgress();
-    assert.deepEqual(await this.ledger.verify(client, this.prefix), []);
+    assert.deepEqual(await this.ledger.verify(client, this.prefix, () => this.untilProgress()), []);
     assert.deepEqual(this.#staleReads.filter(isKept), [], 'a read missed an acknowledged write');
     const writes = this.ledger.writes.filter(isKept);
     const isUnseen = ({ key, revision }: Write) =>
