@@ -82,7 +82,7 @@ export class Search {
     if (time !== undefined || timeline !== undefined)
       return { ...point, warnings: [...point.warnings, problem] };
     const earlier = this.catalog.backups.find((one) => one.name === replaces);
-    // As with timelines, a cluster that was never written to is no choice.
+    // As with timelines, a cluster that was never written to is not a candidate.
     if (point.revision <= 1 && revision === undefined && earlier?.verified)
       return plainPoint(earlier, [
         `the newer backup ${name} is of an empty cluster, and is not used`,
