@@ -207,13 +207,13 @@ it('to the next version uses its image, and warns if the first chart’s tag is 
   try {
     cpSync(CHART, directory, { recursive: true });
     const file = join(directory, 'Chart.yaml');
-    writeFileSync(file, readFileSync(file, 'utf8').replaceAll(VERSION, '0.9.0'));
+    writeFileSync(file, readFileSync(file, 'utf8').replaceAll(VERSION, '99.0.0'));
     const render = (image: Values) =>
       helm(['template', 'x', directory], { image, extraDeploy: [NOTES] });
-    expect(await render({})).toContain('image: "localhost/binnacle:0.9.0"');
+    expect(await render({})).toContain('image: "localhost/binnacle:99.0.0"');
     const said = await render({ tag: '0.1.0' });
     expect(said).toContain('image: "localhost/binnacle:0.1.0"');
-    expect(said).toContain('image.tag: is still 0.1.0, but the chart is for version 0.9.0');
+    expect(said).toContain('image.tag: is still 0.1.0, but the chart is for version 99.0.0');
   } finally {
     rmSync(directory, { recursive: true });
   }

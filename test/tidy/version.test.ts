@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { BINNACLE_VERSION } from '../../node/src/server/index.ts';
+import { LAST_RELEASE, RELEASES } from '../e2e/cluster/releases.ts';
 import { allFiles, isTest, ROOT, textOf } from './tree.ts';
 
 const versionOf = (path: string): string =>
@@ -34,6 +35,11 @@ test('a product that differs from the newest release has a higher version', ({ s
     shipped,
     `${released} is released; run \`npm version minor --no-git-tag-version\``,
   ).toEqual([]);
+});
+
+test('the deployment tests upgrade from the newest release', () => {
+  const [newest] = textOf('test/compat/releases.txt').split('\n');
+  expect(`${RELEASES[LAST_RELEASE]} ${LAST_RELEASE}`).toBe(newest);
 });
 
 test('the first release in the changelog is this version', () => {

@@ -6,7 +6,7 @@ import { commandsOf, runInTerminal, withValues } from '../../support/manual.ts';
 import { imageTag } from '../cluster/images.ts';
 import type { Namespace } from '../cluster/namespace.ts';
 import { TEAM } from '../cluster/policies.ts';
-import type { Version } from '../cluster/releases.ts';
+import { isBefore, type Version } from '../cluster/releases.ts';
 import { attempt, print, until } from '../commands.ts';
 import type { Config, Installer } from '../installers/installer.ts';
 import { Bystander } from './bystander.ts';
@@ -66,7 +66,7 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
 
   /** Selects the chart, program and image of the next deployments. */
   async useVersion(version: Version): Promise<void> {
-    // Releases do not label what they create at run time, and 0.6.0 needs an administrator.
+    // Old releases do not label what they create at run time, and 0.6.0 needs an administrator.
     await this.namespace.requireLabel(version === 'current' && this.#version !== '0.6.0');
     await this.namespace.logIn(version === '0.6.0' ? 'administrator' : 'user');
     this.#version = version;
@@ -82,8 +82,8 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
     this.config = merged(this.config, change);
     const version = this.#version!;
     const unknown = {
-      ...(version < '0.6.0' && { oldCaIdleMinutes: undefined }),
-      ...(version < '0.7.0' && { rotateInBackground: undefined }),
+      ...(isBefore(version, '0.6.0') && { oldCaIdleMinutes: undefined }),
+      ...(isBefore(version, '0.7.0') && { rotateInBackground: undefined }),
     };
     await this.installer.configure(merged(this.config, { tls: unknown }), version);
   }
