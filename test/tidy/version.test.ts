@@ -2,7 +2,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { BINNACLE_VERSION } from '../../node/src/server/index.ts';
-import { LAST_RELEASE, RELEASES } from '../e2e/cluster/releases.ts';
 import { allFiles, isTest, ROOT, textOf } from './tree.ts';
 
 const versionOf = (path: string): string =>
@@ -38,8 +37,10 @@ test('a product that differs from the newest release has a higher version', ({ s
 });
 
 test('the deployment tests upgrade from the newest release', () => {
-  const [newest] = textOf('test/compat/releases.txt').split('\n');
-  expect(`${RELEASES[LAST_RELEASE]} ${LAST_RELEASE}`).toBe(newest);
+  const [commit, released] = textOf('test/compat/releases.txt').split(/\s/);
+  const text = textOf('test/e2e/cluster/releases.ts');
+  expect(text).toContain(`'${released}': '${commit}'`);
+  expect(text).toContain(`LAST_RELEASE = '${released}'`);
 });
 
 test('the first release in the changelog is this version', () => {
