@@ -96,11 +96,13 @@ export const STORAGE_EVENTS = {
   ),
   DataRebuilt: normal("A member replaced its corrupt database with a healthy member's."),
   DatabaseFull: warning(
-    'Compaction and defragmentation could not bring the database under its quota. Writes are rejected.',
-    'Delete keys or increase `storage.quota`. See [Disk space](../tasks/disk-space.md).',
+    'The keys and the history that is retained do not fit the quota. Writes are rejected.',
+    'Delete keys and compact the history, or increase `storage.quota`. See [Disk space](../tasks/disk-space.md).',
   ),
   Defragmenting: normal('The leader started defragmenting a member to reclaim free space.'),
-  HistoryCompacted: normal('The database was full, so the leader compacted its history.'),
+  HistoryCompacted: normal(
+    'The database was full, so the leader compacted the history that `autoCompaction` does not retain.',
+  ),
   SpaceRecovered: normal('The leader disarmed the NOSPACE alarm. Writes are accepted again.'),
   SpaceRecoveryBlocked: warning(
     'The database is full, and automatic recovery is waiting for a member that is down.',

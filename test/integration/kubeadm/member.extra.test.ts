@@ -12,6 +12,7 @@ const MIB = 1024 * 1024;
 
 test('three members check their data, and recover from NOSPACE one at a time', async () => {
   const flags = [`--quota-backend-bytes=${16 * MIB}`, `--max-request-bytes=${8 * MIB}`];
+  flags.push('--auto-compaction-mode=revision', '--auto-compaction-retention=1');
   const { cluster } = await startNodes({ members: 3, flags });
   const client = new Client({ endpoints: cluster.endpoints, tls: cluster.clientTls! });
   onTestFinished(async () => {

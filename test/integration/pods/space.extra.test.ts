@@ -6,6 +6,7 @@ import { TestStatefulSet } from '../../support/pods.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const QUOTA_BYTES = 16 * 1024 * 1024;
+const RETENTION = ['--auto-compaction-mode=revision', '--auto-compaction-retention=1'];
 
 let set: TestStatefulSet;
 let client: Client;
@@ -45,7 +46,7 @@ const untilRecovered = (times: number): Promise<boolean> =>
   );
 
 test('recovers from NOSPACE automatically, even if the database soon fills up again', async () => {
-  await begin();
+  await begin(...RETENTION);
   const value = 'x'.repeat(1_000_000);
   const fill = async () => {
     for (let i = 0; i < 30; i++) await client.put('big', value);
@@ -64,7 +65,7 @@ test('recovers from NOSPACE automatically, even if the database soon fills up ag
 }, 180_000);
 
 test('reclaims space for a large write that is rejected well below the quota', async () => {
-  await begin(`--max-request-bytes=${QUOTA_BYTES / 2}`);
+  await begin(...RETENTION, `--max-request-bytes=${QUOTA_BYTES / 2}`);
   while (Math.min(...(await fileShares())) < 0.6) await client.put('history', 'x'.repeat(20_000));
   const large = 'x'.repeat(7_000_000);
   await expect(client.put('large', large)).rejects.toThrow('database space exceeded');

@@ -1,5 +1,5 @@
-// Automatic defragmentation and NOSPACE recovery (compact, defragment, disarm the alarm). The
-// leader handles one member at a time, itself last.
+// Automatic defragmentation and NOSPACE recovery (compact within the retention, defragment, disarm
+// the alarm). The leader handles one member at a time, itself last.
 import type { Registry } from 'prom-client';
 import { EtcdError, formatId, sizeText, type MemberId, type Timer } from '../../base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
@@ -117,13 +117,13 @@ export class SpaceManager {
   }
 
   /**
-   * Respects the configured retention. With time-based retention, only the periodic compactor knows
-   * what may be removed.
+   * Without a retention, all history is kept. With time-based retention, only the periodic
+   * compactor knows what may be removed.
    */
   private compactTo(): number | undefined {
     const { config, store } = this.deps.member;
     const { autoCompactionMode, autoCompactionRetention: retention } = config;
-    if (retention !== 0 && autoCompactionMode === 'periodic') return undefined;
+    if (retention === 0 || autoCompactionMode === 'periodic') return undefined;
     const revision = store.revision - retention;
     return revision > Math.max(this.compactedTo, store.compactRevision) ? revision : undefined;
   }
@@ -195,9 +195,13 @@ export class SpaceManager {
       member.config.kubernetes === undefined
         ? ['--quota-backend-bytes', '--auto-compaction-retention']
         : ['storage.quota', 'autoCompaction'];
+    const history =
+      member.config.autoCompactionRetention === 0
+        ? `To discard the history of all keys instead, run \`binnacle ctl compaction ${member.store.revision}\`, or set ${compaction}`
+        : `History retained by ${compaction} is removed only when its retention expires`;
     this.warn(
       'DatabaseFull',
-      `the database of ${this.nameOf(id)} cannot be shrunk to fit the quota of ${quota}, so writes are rejected. Delete keys or increase ${limit}. History retained by ${compaction} is removed only when its retention expires`,
+      `the database of ${this.nameOf(id)} cannot be shrunk to fit the quota of ${quota}, so writes are rejected. Delete keys or increase ${limit}. ${history}`,
     );
   }
 
