@@ -25,7 +25,13 @@ describe('a new StatefulSet', () => {
 
   test('waits for unreachable pods, which may have data', () => {
     expect(decided({ peers: peers(EMPTY, SILENT), waitedMs: 0 })).toBe('wait WaitingForPods');
-    expect(decided({ peers: peers(EMPTY, SILENT), waitedMs: 15_000 })).toBe('create');
+    expect(decided({ peers: peers(EMPTY, SILENT), waitedMs: 1e9 })).toBe('wait WaitingForPods');
+  });
+
+  test('is bootstrapped without an unreachable pod that cannot have data', () => {
+    const unused = [...peers(EMPTY), { name: 'b-2', state: SILENT, isUnused: true }];
+    expect(decided({ peers: unused, waitedMs: 0 })).toBe('wait WaitingForPods');
+    expect(decided({ peers: unused, waitedMs: 15_000 })).toBe('create');
   });
 
   test('is never bootstrapped while etcd runs in another pod', () => {

@@ -23,8 +23,8 @@ import {
 } from './situation.ts';
 
 /**
- * Without a cluster state ConfigMap, how long the first pod waits for its peers to report existing
- * data.
+ * Without a cluster state ConfigMap, how long the first pod waits for peers that Kubernetes has not
+ * scheduled or created yet.
  */
 const BOOTSTRAP_GRACE_MS = 15_000;
 /**
@@ -199,15 +199,19 @@ function withNothing(situation: Situation): Decision {
     return wait('WaitingForStatefulSet', 'the replica count of the StatefulSet is not known yet');
   }
   const unreachable = peers.filter(({ state }) => state.kind === 'unreachable');
-  // The temporary member is listed only if it has a volume.
-  const hasVolume = unreachable.some(({ name }) => name.endsWith(`-${SPARE_ORDINAL}`));
-  if (hasVolume || (unreachable.length > 0 && waitedMs < BOOTSTRAP_GRACE_MS)) {
+  if (unreachable.length > 0 && waitedMs < BOOTSTRAP_GRACE_MS) {
     return wait(
       'WaitingForPods',
       `checking all pods for existing data before bootstrapping; no response yet from ${namesOf(unreachable)}`,
     );
   }
-  return { kind: 'create' };
+  const unknown = unreachable.filter(({ isUnused }) => isUnused !== true);
+  if (unknown.length === 0) return { kind: 'create' };
+  if (peers.some(runsEtcd)) return besideEtcd(situation);
+  return wait(
+    'WaitingForPods',
+    `not bootstrapping a new cluster, because an unreachable pod may have data: ${namesOf(unknown)}. Find out why with \`kubectl describe pod\`. To abandon the data of such a pod, delete its PersistentVolumeClaim and the pod`,
+  );
 }
 
 /**

@@ -2,10 +2,10 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Membership } from '../apply/index.ts';
 import { SILENT_LOGGER } from '../base/index.ts';
+import type { DataMark } from '../kubernetes/index.ts';
 import { realWorld } from '../platform/index.ts';
-import { Backend, Wal } from '../storage/index.ts';
+import { Wal } from '../storage/index.ts';
 import { encode } from '../wire/index.ts';
 import { Metadata } from '../wire/gen/etcdserver.ts';
 import { buildConfig, dataPaths } from '../server/index.ts';
@@ -78,17 +78,6 @@ test('it remembers which data the cluster state has confirmed', async () => {
   expect(await volume.isRecorded({ ...data, clusterId: 0xc2n })).toBe(false);
 });
 
-/** Data of a member that its cluster has made a voter, or not yet. */
-async function makeData(isLearner: boolean): Promise<void> {
-  await makeLog();
-  const { database } = dataPaths({ dataDir: join(directory, 'data'), walDir: '' });
-  const backend = await Backend.open(world, database, { logger: SILENT_LOGGER });
-  const ids = { clusterId: 0xc1n, localId: NODE };
-  const membership = new Membership({ ...ids, maxLearners: 1, logger: SILENT_LOGGER });
-  membership.recover(backend);
-  membership.add({ id: NODE, name: 'b-0', peerUrls: [], clientUrls: [], isLearner });
-  await backend.close();
-}
 const copies = async (): Promise<string[]> =>
   (await readdir(directory))
     .filter((name) => name.startsWith('old-'))
@@ -96,36 +85,49 @@ const copies = async (): Promise<string[]> =>
 // Names of copies have it.
 const nextMillisecond = () => new Promise((resolve) => setTimeout(resolve, 2));
 
-test('renamed data is kept until there is newer data', async () => {
-  expect(await volume.setAside()).toBeUndefined();
-  for (let i = 0; i < 3; i++) {
-    await makeData(false);
-    const aside = await volume.setAside();
-    expect(await volume.inspect()).toEqual({ kind: 'empty' });
-    expect(await copies()).toEqual([aside]);
-    await nextMillisecond();
-  }
-  await volume.dropOld();
-  expect(await copies()).toHaveLength(1);
-});
+const OWN = { clusterId: 0xc1n, generation: 1 };
 
-test('a copy is not replaced by a failed start, or by a learner that did not catch up', async () => {
-  await makeData(false);
-  const aside = await volume.setAside();
+async function setAside(joined?: DataMark, make = makeLog): Promise<string | undefined> {
   await nextMillisecond();
-  for (const make of [() => makeLog(false), () => makeData(true), () => makeLog()]) {
-    await make();
-    expect(await volume.setAside()).toBeUndefined();
-    expect(await volume.inspect()).toEqual({ kind: 'empty' });
+  await make();
+  const aside = await volume.setAside(joined);
+  expect(await volume.inspect()).toEqual({ kind: 'empty' });
+  return aside;
+}
+
+test('data from before a recovery or restore outlives every later one', async () => {
+  expect(await volume.setAside()).toBeUndefined();
+  const unique = [
+    await setAside({ ...OWN, generation: 2 }),
+    await setAside({ ...OWN, generation: 3 }),
+    await setAside({ ...OWN, clusterId: 0xc2n }),
+    await setAside(),
+  ];
+  const newest = await setAside(OWN);
+  expect(await copies()).toEqual([...unique, newest]);
+});
+
+test('data whose writes the cluster has is kept only until there is newer data', async () => {
+  for (let i = 0; i < 3; i++) {
+    const aside = await setAside(OWN);
     expect(await copies()).toEqual([aside]);
   }
 });
 
-test('a learner’s data is kept where there is no other', async () => {
-  await makeData(true);
-  expect(await copies()).toEqual([]);
-  const aside = await volume.setAside();
+test('a failed start leaves no copy, and replaces none', async () => {
+  const aside = await setAside(OWN);
+  expect(await setAside(OWN, () => makeLog(false))).toBeUndefined();
   expect(await copies()).toEqual([aside]);
+});
+
+test('unreadable data is kept', async () => {
+  const damaged = await setAside(OWN, async () => {
+    await makeLog();
+    const [name = ''] = await readdir(walDir);
+    await writeFile(join(walDir, name), new Uint8Array(64).fill(0xff));
+  });
+  const newest = await setAside(OWN);
+  expect(await copies()).toEqual([damaged, newest]);
 });
 
 test('a log with a damaged head is not mistaken for an empty volume', async () => {

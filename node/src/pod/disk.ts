@@ -1,5 +1,5 @@
 // The state of a pod's volume: whose data it holds, its generation, and whether the member has
-// left. Obsolete data is renamed, and is not deleted until the member is a voter again.
+// left. Obsolete data is renamed, and is deleted only if the cluster has all of its writes.
 import { join } from 'node:path';
 import {
   formatId,
@@ -17,9 +17,11 @@ import { Metadata } from '../wire/gen/etcdserver.ts';
 import {
   commitStaged,
   dataPaths,
+  divergenceIn,
   dropStaged,
   findData,
   finishRestore,
+  markSuperseded,
   oldDirectories,
   readGeneration,
   readIfExists,
@@ -31,7 +33,7 @@ import {
   writeGeneration,
   writeAtomically,
 } from '../server/index.ts';
-import type { DataMark } from '../kubernetes/index.ts';
+import { isSameData, type DataMark } from '../kubernetes/index.ts';
 
 export type DiskState =
   | { readonly kind: 'empty' }
@@ -189,42 +191,41 @@ export class Volume {
   }
 
   /**
-   * Renames the data directory to `old-<time>`. Only one old copy is kept, because a new data
-   * directory is about to be created.
-   * @returns the new path, or undefined if the data was not kept
+   * Renames the data directory to `old-<time>`, or deletes it if it was never used.
+   * @param joined the data of the cluster that the member joins, confirmed by a quorum
+   * @returns the new path, or undefined if there was no data
    */
-  async setAside(): Promise<string | undefined> {
+  async setAside(joined?: DataMark): Promise<string | undefined> {
     const { disk, clock } = this.world;
     const { dataDir } = this.config;
     if (!(await disk.exists(dataDir))) return undefined;
     const { directory, oldPrefix } = siblingPaths(this.disk, dataDir);
-    const older = await oldDirectories(this.disk, dataDir);
-    const isKept = await this.isWorthKeeping(older.length > 0);
+    const worth = await this.worthOfData(joined);
     const stamp = new Date(clock.wallMs()).toISOString().replaceAll(':', '-');
     const aside = `${oldPrefix}${stamp}`;
     await disk.rename(dataDir, aside);
     await disk.syncDirectory(directory);
-    for (const path of isKept ? older : [aside]) await disk.removeDirectory(path);
-    return isKept ? aside : undefined;
+    if (worth === 'unused') await disk.removeDirectory(aside);
+    if (worth === 'superseded') await markSuperseded(disk, aside);
+    await removeOldData(disk, dataDir);
+    return worth === 'unused' ? undefined : aside;
   }
 
-  /**
-   * Never keeps an unused directory. Unreadable data, or a learner's incomplete data, does not
-   * replace an older copy.
-   */
-  private async isWorthKeeping(hasOlder: boolean): Promise<boolean> {
+  /** A restore or recovery starts another history, which can lack writes of the previous one. */
+  private async worthOfData(joined?: DataMark): Promise<'unused' | 'superseded' | 'unique'> {
     const { world, logger } = this;
     const paths = dataPaths(this.config);
     try {
       const found = await findData(world, paths, logger);
-      if (found === 'none' || found === 'unbegun') return false;
-      if (!hasOlder || found === 'database') return !hasOlder;
-      const { nodeId, clusterId } = await this.identity();
-      const membership = await this.membership(nodeId, clusterId);
-      return membership.isRemoved(nodeId) || membership.get(nodeId)?.isLearner === false;
+      if (found === 'none' || found === 'unbegun') return 'unused';
+      if (found === 'database' || joined === undefined) return 'unique';
+      if ((await divergenceIn(this.disk, paths)) !== undefined) return 'unique';
+      const { clusterId } = await this.identity();
+      const own = { clusterId, generation: await this.generation() };
+      return isSameData(joined, own) ? 'superseded' : 'unique';
     } catch (error) {
       logger.warn('failed to read the old data directory', { error: String(error) });
-      return !hasOlder;
+      return 'unique';
     }
   }
 
@@ -242,11 +243,6 @@ export class Volume {
 
   async hasOldData(): Promise<boolean> {
     return (await oldDirectories(this.disk, this.config.dataDir)).length > 0;
-  }
-
-  /** Deletes all but the newest renamed data directory. */
-  async dropOld(): Promise<void> {
-    await removeOldData(this.disk, this.config.dataDir);
   }
 }
 

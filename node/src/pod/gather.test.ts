@@ -1,4 +1,4 @@
-// How a pod with data decides when it cannot read the cluster state.
+// What a pod observes when it cannot read the cluster state.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { SILENT_LOGGER } from '../base/index.ts';
 import { FakeClock } from '../base/testing/fake-clock.ts';
@@ -7,6 +7,7 @@ import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { realWorld } from '../platform/index.ts';
 import { gather, type GatherDeps } from './gather.ts';
 import { podsOf } from './pods.ts';
+import type { PeerReport } from './situation.ts';
 import { MEMBERS, SILENT, data, record } from './testing/situations.ts';
 
 const PATIENCE_MS = 15_000;
@@ -29,12 +30,12 @@ afterEach(async () => {
   await fake.stop();
 });
 
-function look(): ReturnType<typeof gather> {
+function look(disk = data(), peers: PeerReport[] = []): ReturnType<typeof gather> {
   const kubernetes = { statefulSet: 'b', service: 'b-headless', clusterDomain: 'cluster.local' };
   const pods = podsOf(kubernetes, { POD_NAME: 'b-0', POD_NAMESPACE: 'shop' });
   const survey = async (replicas: number) => {
     asked.push(replicas);
-    return [];
+    return peers;
   };
   const deps = {
     api,
@@ -45,7 +46,7 @@ function look(): ReturnType<typeof gather> {
     world: { ...realWorld(), clock },
     volume: { members: async () => MEMBERS },
   } as unknown as GatherDeps; // nothing else is asked for
-  return gather(deps, data(), sinceMs);
+  return gather(deps, disk, sinceMs);
 }
 
 test('while the API server is down it waits, then queries the members that its volume lists', async () => {
@@ -84,4 +85,32 @@ test('a claim that it may not read may be that of the temporary member', async (
     throw new KubernetesError(403, 'Forbidden', 'denied', 'get');
   });
   expect((await look()).situation.peers).toEqual([{ name: 'b-9', state: SILENT }]);
+});
+
+const UNSCHEDULED = { metadata: { creationTimestamp: '2026-01-01T00:00:01Z' } };
+const PENDING = { status: { phase: 'Pending' } };
+const bound = (creationTimestamp: string, volumeName = 'pvc-u') => ({
+  metadata: { uid: 'u', creationTimestamp },
+  spec: { volumeName },
+  status: { phase: 'Bound' },
+});
+
+test.each([
+  ['no pod and no claim', undefined, undefined, true],
+  ['a claim without a volume', UNSCHEDULED, PENDING, true],
+  ['a volume that was provisioned for it', UNSCHEDULED, bound('2026-01-01T00:00:00Z'), true],
+  ['a volume of an earlier pod', UNSCHEDULED, bound('2025-12-31T23:00:00Z'), false],
+  ['a volume that existed before', UNSCHEDULED, bound('2026-01-01T00:00:00Z', 'kept'), false],
+  ['a volume but no pod', undefined, bound('2026-01-01T00:00:00Z'), false],
+  ['a claim for a snapshot', UNSCHEDULED, { ...PENDING, spec: { dataSource: {} } }, false],
+  ['a node and no claim', { spec: { nodeName: 'n' } }, undefined, false],
+])('whether an unreachable peer with %s has no data', async (_, pod, claim, isUnused) => {
+  const objects: Record<string, unknown> = { 'b-1': pod, 'data-b-1': claim };
+  const find = api.find.bind(api);
+  vi.spyOn(api, 'find').mockImplementation(async (of, name) =>
+    name.name in objects ? (objects[name.name] as never) : find(of, name),
+  );
+  const peer = { name: 'b-1', state: SILENT };
+  const { situation } = await look({ kind: 'empty' }, [peer]);
+  expect(situation.peers).toEqual([{ ...peer, isUnused }]);
 });

@@ -13,8 +13,9 @@ import {
 import type { DiskState, Volume } from './disk.ts';
 import type { PeerClient } from './peer-client.ts';
 import type { Pods } from './pods.ts';
-import type { Situation } from './situation.ts';
+import type { PeerReport, Situation } from './situation.ts';
 import { wantedMembers, type Scale } from './stateful-set.ts';
+import { hasUnusedVolume } from './unused-volume.ts';
 
 /** How long a pod with data waits for an unreachable API server before deciding without it. */
 const API_WAIT_MS = 15_000;
@@ -57,7 +58,15 @@ export async function gather(
       findClaim(api, { namespace, name: pods.nameOf(SPARE_ORDINAL) }),
     ]);
     const replicas = wanted.isTerminating ? undefined : wanted.replicas;
-    const peers = await client.survey(replicas ?? ordinal + 1, about);
+    const surveyed = await client.survey(replicas ?? ordinal + 1, about);
+    const mayBootstrap = ordinal === 0 && record === undefined && disk.kind !== 'data';
+    const peers = await Promise.all(
+      surveyed.map(async (peer): Promise<PeerReport> =>
+        mayBootstrap && peer.state.kind === 'unreachable'
+          ? { ...peer, isUnused: await hasUnusedVolume(api, { namespace, name: peer.name }) }
+          : peer,
+      ),
+    );
     // In a cluster of one member, the temporary member may hold the only copy of the data.
     const mayHaveData =
       spare === 'forbidden' ? record !== undefined : spare && spare.status?.phase !== 'Pending';

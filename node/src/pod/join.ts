@@ -100,7 +100,7 @@ export async function prepareJoin(
 ): Promise<StartPlan> {
   const { config, logger, volume, client } = deps;
   const through = contactOrdinal(deps.pods, decision, peers);
-  const aside = await volume.setAside();
+  const aside = await volume.setAside(decision);
   if (aside !== undefined)
     logger.warn('renamed the old data directory', { path: aside, reason: decision.reason });
   await volume.setGeneration(decision.generation);

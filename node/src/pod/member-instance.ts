@@ -146,15 +146,13 @@ export class MemberInstance {
   }
 
   private startBackgroundTasks(): void {
-    const { logger, volume } = this.deps;
+    const { logger } = this.deps;
     const { member } = this.running;
     this.membershipSync.start();
     this.registerMetrics();
-    becomeVoter(member, this.deps, () => this.stopping.signal.aborted)
-      .then(() => (this.stopping.signal.aborted ? undefined : volume.dropOld()))
-      .catch((error: unknown) => {
-        logger.warn('failed to remove old data', { error: String(error) });
-      });
+    becomeVoter(member, this.deps, () => this.stopping.signal.aborted).catch((error: unknown) => {
+      logger.warn('failed to become a voter', { error: String(error) });
+    });
   }
 
   private registerMetrics(): void {

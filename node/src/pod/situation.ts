@@ -32,6 +32,8 @@ export type PeerState =
 export interface PeerReport {
   readonly name: string;
   readonly state: PeerState;
+  /** Kubernetes shows that it has no data. Checked only before a first bootstrap. */
+  readonly isUnused?: boolean;
 }
 
 export interface Situation {

@@ -50,6 +50,7 @@ export {
   stagedRestore,
 } from './restore/staging.ts';
 export {
+  markSuperseded,
   oldDirectories,
   readGeneration,
   readIfExists,

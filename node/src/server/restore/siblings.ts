@@ -75,10 +75,20 @@ async function siblingsWith(disk: Disk, prefix: string, rest: RegExp): Promise<s
     .sort();
 }
 
-/** Removes all old data directories except the newest. */
+/** In an old data directory: the cluster has every write that was committed in it. */
+const SUPERSEDED = 'superseded';
+
+export const markSuperseded = (disk: Disk, oldDirectory: string): Promise<void> =>
+  writeAtomically(disk, join(oldDirectory, SUPERSEDED), '');
+
+/**
+ * Removes superseded old data directories, except for the newest directory. Any other may hold the
+ * only copy of some writes, so only a person deletes it.
+ */
 export async function removeOldData(disk: Disk, dataDir: string): Promise<void> {
   const old = await oldDirectories(disk, dataDir);
-  for (const path of old.slice(0, -1)) await disk.removeDirectory(path);
+  for (const path of old.slice(0, -1))
+    if (await disk.exists(join(path, SUPERSEDED))) await disk.removeDirectory(path);
 }
 
 export async function readIfExists(disk: Disk, path: string): Promise<string | undefined> {

@@ -17,7 +17,7 @@ import { SILENT_LOGGER, utf8FromText } from '../../base/index.ts';
 import { realWorld } from '../../platform/index.ts';
 import { Backend, MvccStore, ReadOnlyBackend } from '../../storage/index.ts';
 import { assertMovable } from './movable.ts';
-import { readGeneration, removeOldData, siblingPaths } from './siblings.ts';
+import { markSuperseded, readGeneration, removeOldData, siblingPaths } from './siblings.ts';
 import { commitStaged, dropStaged, finishRestore, stageRestore, stagedRestore } from './staging.ts';
 
 const tools = { world: realWorld(), logger: SILENT_LOGGER };
@@ -179,11 +179,19 @@ test('staging again replaces the staged restore; dropping removes it; a commit i
   await expect(stage(snapshot, 'm1', 5)).rejects.toThrow('cannot be canceled');
 });
 
-test('only the newest old data is kept, separately for members that share a directory', async () => {
+test('only superseded old data is removed, separately for members that share a directory', async () => {
   for (const name of ['2026-01-02', '2026-01-01', '2026-01-03', 'photos', 'z'])
     mkdirSync(join(directory, `old-${name}`));
+  for (const name of ['2026-01-02', '2026-01-03', 'photos'])
+    await markSuperseded(disk, join(directory, `old-${name}`));
   await removeOldData(disk, dataDir);
-  expect(readdirSync(directory).sort()).toEqual(['data', 'old-2026-01-03', 'old-photos', 'old-z']);
+  expect(readdirSync(directory).sort()).toEqual([
+    'data',
+    'old-2026-01-01',
+    'old-2026-01-03',
+    'old-photos',
+    'old-z',
+  ]);
   expect(siblingPaths(disk, '/x/members/m1')).toMatchObject({
     generation: '/x/members/m1.generation',
     oldPrefix: '/x/members/m1.old-',
