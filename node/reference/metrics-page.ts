@@ -48,7 +48,7 @@ const SECTIONS: readonly Section[] = [
   {
     title: 'Key prefixes',
     names: /^binnacle_prefix_/,
-    note: 'Exported for the largest prefixes. With authentication enabled, only root sees these series unless `--metrics-public-prefixes` is set.',
+    note: 'Exported for the largest prefixes. Only [callers who may read every key](../tasks/analyze-usage.md#metrics) see these series, unless `--metrics-public-prefixes` is set.',
   },
   { title: 'Rate limits and quotas', names: /^binnacle_limit_/ },
   {

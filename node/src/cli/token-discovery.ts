@@ -28,7 +28,7 @@ export const joinByToken: Discover = async (config, { id, self }, logger) => {
   if (!before.members.some(({ key }) => key === own)) {
     rejectIfFull(size, before.members.length, config.token);
     await withRetry(logger, () => client.put(own, self));
-    logger.info('registered with the discovery service', { key: own, member: self });
+    logger.info('registered with the discovery service', { member: self });
   }
   return await whenComplete(client, keys, { own, size, token: config.token }, logger);
 };

@@ -170,6 +170,45 @@ test.each([
   expect(() => read(text)).toThrow(message);
 });
 
+describe('a file admits the same clients and peers as with etcd, or is rejected', () => {
+  const MUTUAL =
+    'client-transport-security: {cert-file: c, key-file: k, client-cert-auth: true, trusted-ca-file: ca}\n';
+
+  test.each([
+    [`${MUTUAL}client-cert-auth: false`, 'client-cert-auth is at the top level'],
+    [`trusted-ca-file: other\n${MUTUAL}`, 'set trusted-ca-file in the section client-transport'],
+    [`${MUTUAL}trusted-ca-file: ''`, 'trusted-ca-file is at the top level'],
+    [`${MUTUAL}client-transport-security.client-cert-auth: false`, 'is at the top level'],
+    ['Client-Cert-Auth: true', 'Client-Cert-Auth is at the top level'],
+    ['auto-tls: true', 'auto-tls is at the top level'],
+    ['client-crl-file: crl', 'set crlfile in the section clienttlsinfo'],
+    ['peer-cert-allowed-cn: [a]', 'set allowed-cn in the section peer-transport-security'],
+    ['peer-trusted-ca-file: ca', 'set trusted-ca-file in the section peer-transport-security'],
+    ['experimental-peer-skip-client-san-verification: true', 'is at the top level'],
+    [`${MUTUAL}Client-Transport-Security: {client-cert-auth: false}`, 'is set twice'],
+    ['client-transport-security: {allowed-cn: [a]}', 'allowed-cn is not supported'],
+    ['PeerTLSInfo: {AllowedCN: a}', 'AllowedCN is not supported'],
+  ])('%j is rejected', (text, message) => {
+    expect(() => read(text)).toThrow(message);
+  });
+
+  test.each([
+    'trusted-ca-file:',
+    'client-cert-auth: true\ntrusted-ca-file: ca',
+    'peer-client-cert-auth: false\nauto-tls: false',
+    'Client-Transport-Security: {trusted-ca-file: , allowed-cn: []}',
+  ])('%j changes nothing', (text) => {
+    expect(read(MUTUAL + text).config).toEqual(read(MUTUAL).config);
+  });
+
+  test('revocation lists are read where etcd reads them', () => {
+    const { config } = read(
+      `${MUTUAL}ClientTLSInfo: {CRLFile: c.crl}\nPeerTLSInfo: {CRLFile: p.crl}`,
+    );
+    expect([config.clientTls.crlFile, config.peerTls.crlFile]).toEqual(['c.crl', 'p.crl']);
+  });
+});
+
 describe('encodings', () => {
   test.each(['utf8', 'utf16le'] as const)('reads %s with a byte order mark', (encoding) => {
     expect(read(Buffer.from('\uFEFFname: Müller\r\n', encoding)).config.name).toBe('Müller');

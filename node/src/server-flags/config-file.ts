@@ -1,58 +1,18 @@
 // Reads --config-file, which holds the flags as YAML. etcd ignores unknown keys, and many files
 // still contain obsolete ones, so these are only logged. A key that is one typo away from a real
-// one is an error, because the intended setting would be ignored silently.
+// one is an error, because the intended setting would be ignored silently. So is a key
+// with which etcd and Binnacle would admit different clients or peers.
 import { isOneEditAway, messageOf, nameOfUnusualSpace, withLineFeeds } from '../base/index.ts';
 import { readTextFileSync } from '../platform/user-files.ts';
 import { blamingSpaces } from './yaml-text.ts';
+import { FLAG_BY_KEY, isUnsupportedRestriction, SECTIONS, tlsKeyOf } from './config-file-keys.ts';
+import { booleanOf } from './flag-reader.ts';
 import { FLAG_BY_NAME, type FlagSpec } from './flag-specs.ts';
 import { ConfigError } from './flag-values.ts';
 import { FORMER_FLAGS } from './former-flags.ts';
 import { parseGoYaml } from './go-yaml.ts';
 
-const SECURITY = ['cert-file', 'key-file', 'client-cert-file', 'client-key-file'];
-SECURITY.push('client-cert-auth', 'trusted-ca-file', 'auto-tls');
-
-/** Maps nested keys to their flag names. */
-const SECTION_KEYS: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(SECURITY.map((key) => [`client-transport-security.${key}`, key])),
-  'client-transport-security.allowed-hostname': 'client-cert-allowed-hostname',
-  ...Object.fromEntries(SECURITY.map((key) => [`peer-transport-security.${key}`, `peer-${key}`])),
-  'peer-transport-security.allowed-cn': 'peer-cert-allowed-cn',
-  'peer-transport-security.allowed-hostname': 'peer-cert-allowed-hostname',
-  'peer-transport-security.skip-client-san-verification': 'peer-skip-client-san-verification',
-  'socket-options.reuse-port': 'socket-reuse-port',
-  'socket-options.reuse-address': 'socket-reuse-address',
-  'discovery-config.token': 'discovery-token',
-  'discovery-config.client.endpoints': 'discovery-endpoints',
-  'discovery-config.client.dial-timeout': 'discovery-dial-timeout',
-  'discovery-config.client.request-timeout': 'discovery-request-timeout',
-  'discovery-config.client.keepalive-time': 'discovery-keepalive-time',
-  'discovery-config.client.keepalive-timeout': 'discovery-keepalive-timeout',
-  'discovery-config.client.secure.cacert': 'discovery-cacert',
-  'discovery-config.client.secure.cert': 'discovery-cert',
-  'discovery-config.client.secure.key': 'discovery-key',
-  'discovery-config.client.secure.insecure-transport': 'discovery-insecure-transport',
-  'discovery-config.client.secure.insecure-skip-tls-verify': 'discovery-insecure-skip-tls-verify',
-  'discovery-config.client.auth.username': 'discovery-user',
-  'discovery-config.client.auth.password': 'discovery-password',
-};
-
 const FORMER_BY_NAME = new Map(FORMER_FLAGS.map((flag) => [flag.name, flag]));
-
-const FLAG_BY_KEY: ReadonlyMap<string, string> = new Map([
-  ...[...FLAG_BY_NAME.keys()]
-    .filter((name) => !['config-file', 'help', 'version'].includes(name))
-    .map((name) => [name, name] as const),
-  ...Object.entries(SECTION_KEYS),
-]);
-
-/** All section paths. */
-const SECTIONS = new Set(
-  Object.keys(SECTION_KEYS).flatMap((key) => {
-    const parts = key.split('.');
-    return parts.slice(1).map((_, i) => parts.slice(0, i + 1).join('.'));
-  }),
-);
 
 export interface FileListeners {
   /** Called for each unrecognized key in the configuration file. */
@@ -67,6 +27,7 @@ export function flagsFromFile(
   { onIgnoredKey, onEmptyFile }: FileListeners = {},
 ): Map<string, string> {
   const values = new Map<string, string>();
+  const misplaced: Misplaced[] = [];
   const read = (section: string, content: object): void => {
     for (const [name, value] of Object.entries(content)) {
       // Keys are case-insensitive, as in Go's encoding/json.
@@ -74,8 +35,19 @@ export function flagsFromFile(
       const flag = FLAG_BY_KEY.get(key);
       const spec = flag === undefined ? FORMER_BY_NAME.get(key) : FLAG_BY_NAME.get(flag);
       if (spec !== undefined) {
-        if (value === null) values.delete(spec.name);
-        else values.set(spec.name, textOf(path, spec, value));
+        if (value === null) continue;
+        const text = textOf(path, spec, value);
+        const tlsKey = tlsKeyOf(spec.name);
+        if (tlsKey !== undefined && section === '') misplaced.push({ name, text, tlsKey });
+        else if ((values.get(spec.name) ?? text) === text) values.set(spec.name, text);
+        else
+          throw new ConfigError(
+            `${path}: --${spec.name} is set twice, to different values; remove ${section}${name} or the other key`,
+          );
+      } else if (isUnsupportedRestriction(key) && String(value ?? '') !== '') {
+        throw new ConfigError(
+          `${path}: ${section}${name} is not supported, and ignoring it could admit connections that etcd rejects. Remove it, and restrict access with a dedicated CA, allowed-hostname or authentication`,
+        );
       } else if (SECTIONS.has(key)) {
         if (value !== null) read(`${key}.`, mappingOf(`${path}: ${key}`, value));
       } else {
@@ -91,12 +63,35 @@ export function flagsFromFile(
     (message) => new ConfigError(message),
     () => read('', mappingOf(path, parseConfigFile(text, path) ?? {})),
   );
+  for (const one of misplaced) rejectIfEffective(path, one, values);
   if (values.size === 0) onEmptyFile?.(path);
   // Unlike the command line, a file may set listen-client-urls without this key.
   const advertised = 'advertise-client-urls';
   const fallback = FLAG_BY_NAME.get(advertised)?.fallback;
   if (fallback !== undefined && !values.has(advertised)) values.set(advertised, fallback);
   return values;
+}
+
+/** A TLS key at the top level. */
+interface Misplaced {
+  readonly name: string;
+  readonly text: string;
+  readonly tlsKey: string;
+}
+
+/** Applying it would differ from etcd, and ignoring it would drop protection that was intended. */
+function rejectIfEffective(
+  path: string,
+  { name, text, tlsKey }: Misplaced,
+  values: ReadonlyMap<string, string>,
+): void {
+  const { name: flag, kind, fallback } = FLAG_BY_NAME.get(FLAG_BY_KEY.get(tlsKey)!)!;
+  const applied = values.get(flag) ?? fallback;
+  if (kind === 'bool' ? booleanOf(text) === booleanOf(applied) : text === applied) return;
+  const [section, key] = tlsKey.split('.');
+  throw new ConfigError(
+    `${path}: ${name} is at the top level, where etcd ignores it, so it is unclear who may connect. To apply it, set ${key} in the section ${section} instead. To keep etcd's behavior, remove it`,
+  );
 }
 
 function readConfigFile(path: string): string {

@@ -38,3 +38,4 @@ export {
   compareVersions,
 } from './version.ts';
 export { buildConfig } from './build-config.ts';
+export { withoutSecrets } from './secret-flags.ts';

@@ -46,7 +46,7 @@ export const OBSERVABILITY_FLAGS: readonly FlagSpec[] = [
       'metrics-public-prefixes',
       'bool',
       'false',
-      'Show key prefixes in /metrics to every caller. By default only root sees them while authentication is enabled.',
+      'Show key prefixes in /metrics to every caller. By default, only callers who may read every key see them.',
     ],
     [
       'enforce-limits',

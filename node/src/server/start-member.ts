@@ -469,7 +469,8 @@ function logStart(config: ServerConfig, logger: Logger): void {
     'listen-metrics-urls': config.listenMetricsUrls,
     'initial-cluster': config.initialCluster,
     'initial-cluster-state': config.initialClusterState,
-    'initial-cluster-token': config.initialClusterToken,
+    // The discovery token replaces it, and lets anyone register as a member.
+    ...(config.discovery === undefined && { 'initial-cluster-token': config.initialClusterToken }),
     'quota-backend-bytes': config.quotaBackendBytes,
     'pre-vote': config.preVote,
   });

@@ -33,7 +33,7 @@ import { OWN_CLIENT_HEADER, knownClientOf } from './known-clients.ts';
 import type { Member } from '../member/member.ts';
 import { registerConnectionMetrics } from '../metrics/connection-metrics.ts';
 import type { Metrics } from '../metrics/metrics.ts';
-import { MetricsPage } from './metrics-page.ts';
+import { MetricsPage, type Port } from './metrics-page.ts';
 import { bindTargetOf } from './port-check.ts';
 import { requestPath } from './request-path.ts';
 import { withProfiles, type Tracing } from '../../diagnostics/index.ts';
@@ -90,7 +90,7 @@ export class ClientPorts {
     );
     this.metricsPage = new MetricsPage(deps);
     const clientHttp = withProfiles(
-      (request, responder) => this.serveHttp(request, responder),
+      (request, responder) => this.serveHttp(request, responder, 'client'),
       deps.config,
       deps.member.world.clock,
     );
@@ -201,18 +201,22 @@ export class ClientPorts {
   async serveProbe(request: HttpRequest, responder: HttpResponder): Promise<void> {
     const { certificates, tlsReport } = this.deps;
     if (certificates.live === undefined || request.url !== PROBE_ROUTES.tls.path) {
-      await this.serveHttp(request, responder);
+      await this.serveHttp(request, responder, 'metrics');
       return;
     }
     const report = JSON.stringify(tlsReport());
     responder.respond(200, { 'Content-Type': 'application/json' }, `${report}\n`);
   }
 
-  private async serveHttp(request: HttpRequest, responder: HttpResponder): Promise<void> {
+  private async serveHttp(
+    request: HttpRequest,
+    responder: HttpResponder,
+    port: Port,
+  ): Promise<void> {
     const { metrics } = this.deps;
     const [path = '', search = ''] = request.url.split('?', 2);
     if (path === '/metrics') {
-      const text = await this.metricsPage.textFor(request);
+      const text = await this.metricsPage.textFor(request, port);
       responder.respond(200, { 'Content-Type': metrics.registry.contentType }, text);
       return;
     }
