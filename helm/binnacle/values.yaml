@@ -97,12 +97,12 @@ tls:
   # Seconds to wait for kubelets to deliver an updated Secret to clients before members depend on
   # it. Clients get another 30 seconds to load it.
   clientGraceSeconds: 90
-  # In a rotation, keep trusting the old CA until no client has used it for this many minutes. With
-  # 0, it is retired after the grace period, and its clients are disconnected.
-  oldCaIdleMinutes: 0
+  # In a rotation, keep trusting the old CA until no client has used it for this many minutes. After
+  # a leak, set 0, which retires it after the grace period and disconnects its clients.
+  oldCaIdleMinutes: 60
   # A deployment finishes as soon as the new CA is in use, if the old CA has signed it and stays
   # trusted for its clients (oldCaIdleMinutes). Otherwise it also waits for the grace period.
-  rotateInBackground: false
+  rotateInBackground: true
   # Members trust only the intermediate CA that signs their certificates, and not the other CAs
   # under its root.
   pinIssuer: false

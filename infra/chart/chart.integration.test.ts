@@ -10,6 +10,7 @@ import {
   VERSION,
 } from '../../node/src/cluster-config/index.ts';
 import { problemsOf } from '../../node/src/cluster-config/problems.ts';
+import type { KitFile } from '../../node/src/kubernetes/index.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import { imageOf } from '../objects/names.ts';
 import { chartDefaults, generatedFiles } from './generated.ts';
@@ -246,6 +247,18 @@ describe.concurrent('conventions', () => {
     });
     expect(find(objects, 'ConfigMap', 'a')['data']).toEqual({ x: '{{ 1 }}' });
     expect(find(objects, 'ConfigMap', 'binnacle-b')).toBeDefined();
+  });
+
+  it.for([
+    [{}, { oldCaIdleMinutes: 60, rotateInBackground: true }],
+    [{ oldCaIdleMinutes: 0 }, { rotateInBackground: true }],
+    [{ rotateInBackground: false }, { oldCaIdleMinutes: 60 }],
+  ])('with the TLS settings %j, a rotation runs with %j', async ([tls, expected], test) => {
+    needsHelm(test);
+    const { data } = find(await template({ tls }), 'ConfigMap', 'binnacle-config');
+    const kit = JSON.parse((data as Record<string, string>)['kit.json']!) as KitFile;
+    const { oldCaIdleMinutes, rotateInBackground } = kit.tls;
+    expect({ oldCaIdleMinutes, rotateInBackground }).toEqual(expected);
   });
 
   it('no object is a hook: tools that drop hooks deploy the same', async (test) => {

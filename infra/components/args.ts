@@ -236,13 +236,14 @@ export interface TlsArgs {
   clientGraceSeconds?: Input<number>;
   /**
    * In a rotation, keep trusting the old CA until no client has used it for this many minutes.
-   * With 0, it is retired after the grace period, and its clients are disconnected. Default: 0.
+   * After a leak, set 0, which retires it after the grace period and disconnects its clients.
+   * Default: 60.
    */
   oldCaIdleMinutes?: Input<number>;
   /**
    * A deployment finishes as soon as the new CA is in use, if the old CA has signed it and
    * stays trusted for its clients (oldCaIdleMinutes). Otherwise it also waits for the grace
-   * period. Default: false.
+   * period. Default: true.
    */
   rotateInBackground?: Input<boolean>;
   /**

@@ -18,7 +18,8 @@ test('omits unchanged settings', () => {
 });
 
 test.each<[ClusterConfigInput, ClusterConfigInput, RegExp]>([
-  [{}, { tls: { caGeneration: 2 } }, /CA: generation 1 → 2; .*no restart; as after a leak/],
+  [{}, { tls: { caGeneration: 2 } }, /CA: generation 1 → 2; .*no restart; this is a routine rot/],
+  [{}, { tls: { caGeneration: 2, oldCaIdleMinutes: 0 } }, /no restart; as after a leak/],
   [
     { tls: { mode: 'plain' } },
     { tls: { mode: 'mutual' } },

@@ -4,6 +4,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
+import { isKnownBreak } from './known-breaks.mjs';
 
 const [old, main, only = ''] = process.argv.slice(2);
 const problems = new Set();
@@ -143,6 +144,7 @@ const work = async () => {
   while (jobs.length > 0) await jobs.shift()();
 };
 await Promise.all([work(), work()]);
+for (const problem of problems) if (isKnownBreak(old, problem)) problems.delete(problem);
 for (const problem of [...problems].sort()) console.log(problem);
 if (problems.size === 0) console.log(`${commands} commands, ${flagCount} flags`);
 process.exitCode = problems.size > 0 || (only === '' && commands < 20) ? 1 : 0;

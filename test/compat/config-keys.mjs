@@ -3,6 +3,7 @@
 import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
+import { isKnownBreak } from './known-breaks.mjs';
 
 const [checkout] = process.argv.slice(2);
 const require = createRequire(`${checkout}/infra/config.ts`);
@@ -34,4 +35,5 @@ walk(
 );
 const { config } = require('yaml').parse(fs.readFileSync(`${checkout}/infra/Pulumi.yaml`, 'utf8'));
 walk('pulumi', { properties: config });
-fs.writeSync(1, `${[...lines].sort().join('\n')}\n`);
+const promised = [...lines].filter((line) => !isKnownBreak(checkout, `removed: ${line}`));
+fs.writeSync(1, `${promised.sort().join('\n')}\n`);

@@ -1,6 +1,8 @@
-// The only differences from a release that objects.mjs accepts, by the version that made them. They
+// The only differences from a release that these checks accept, by the version that made them. They
 // are accepted only against earlier releases, and docs/tasks/upgrade*.md has a step for each.
-export const KNOWN_BREAKS = {
+import { readFileSync } from 'node:fs';
+
+const KNOWN_BREAKS = {
   // Its client's locks and elections also stopped being reentrant, which no object shows.
   '0.6.0': [
     // The Deployment NAME-clients became NAME-reconciler, whose Role has more rules.
@@ -19,4 +21,18 @@ export const KNOWN_BREAKS = {
     /: pods no longer look for statefulsets\/status /,
     /^new permission: create pods \S+-[0-8]$/,
   ],
+  '0.10.0': [
+    // A CA rotation waits for clients.
+    /^removed: \S+\.tls\.(oldCaIdleMinutes: default 0|rotateInBackground: default false)$/,
+  ],
 };
+
+/** Whether `problem` is accepted against the release in the directory `checkout`. */
+export function isKnownBreak(checkout, problem) {
+  const { version } = JSON.parse(readFileSync(`${checkout}/package.json`, 'utf8'));
+  return Object.entries(KNOWN_BREAKS).some(
+    ([since, all]) =>
+      version.localeCompare(since, 'en', { numeric: true }) < 0 &&
+      all.some((one) => one.test(problem)),
+  );
+}

@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
-import { KNOWN_BREAKS } from './known-breaks.mjs';
+import { isKnownBreak } from './known-breaks.mjs';
 import { newPermissions } from './permissions.mjs';
 
 const [kind, old, main, values] = process.argv.slice(2);
@@ -194,7 +194,6 @@ try {
       .join('\n')}`,
   );
 }
-const known = Object.entries(KNOWN_BREAKS).flatMap(([since, all]) => (isBefore(since) ? all : []));
-const breaks = problems.filter((problem) => !known.some((one) => one.test(problem)));
+const breaks = problems.filter((problem) => !isKnownBreak(old, problem));
 for (const problem of breaks) console.log(problem);
 process.exitCode = breaks.length > 0 ? 1 : 0;

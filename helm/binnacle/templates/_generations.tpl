@@ -41,7 +41,7 @@ node/src/kubernetes/generations.ts.
 {{ with int $.Values.tls.oldCaIdleMinutes -}}
 This is a routine rotation: the old CA stays trusted until no client has used it for {{ . }} minutes. After a leak, set tls.oldCaIdleMinutes to 0.
 {{- else -}}
-As after a leak, the old CA is retired after the grace period, which disconnects its clients. To wait for them, set tls.oldCaIdleMinutes to 60.
+As after a leak, the old CA is retired after the grace period, which disconnects its clients. To wait for them, remove the setting tls.oldCaIdleMinutes.
 {{- end }}
 {{- end }}
 {{- end }}

@@ -48,7 +48,7 @@ Clients must trust the ca.crt in Secret {{ $secret }}:
 {{- $next := include "binnacle.usedGeneration" (list . "tls.caGeneration")
       | splitList " " | first | max .Values.tls.caGeneration | add1 }}
 To rotate the CA without downtime:
-  {{ $upgrade }} --set tls.caGeneration={{ $next }},tls.oldCaIdleMinutes=60
+  {{ $upgrade }} --set tls.caGeneration={{ $next }}
 After a leak, to disconnect the clients of the old CA instead of waiting for them:
   {{ $upgrade }} --set tls.caGeneration={{ $next }},tls.oldCaIdleMinutes=0
 {{- end }}

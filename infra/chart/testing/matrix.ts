@@ -164,7 +164,7 @@ const SINGLE: readonly Input[] = [
       certificateLifetimeDays: 10,
       clientGraceSeconds: 5,
       oldCaIdleMinutes: 30,
-      rotateInBackground: true,
+      rotateInBackground: false,
       pinIssuer: true,
     },
     monitoring: { serviceMonitor: { enabled: true } },

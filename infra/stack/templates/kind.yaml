@@ -16,6 +16,3 @@ config:
     quota: 512MiB
   binnacle:backup:
     enabled: true
-  binnacle:tls:
-    oldCaIdleMinutes: 60
-    rotateInBackground: true

@@ -3,6 +3,3 @@
 config:
   binnacle:backup:
     enabled: true
-  binnacle:tls:
-    oldCaIdleMinutes: 60
-    rotateInBackground: true

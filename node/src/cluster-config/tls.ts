@@ -121,12 +121,12 @@ export const tls = section({
       'Seconds to wait for kubelets to deliver an updated Secret to clients before members depend on it. Clients get another 30 seconds to load it.',
     ),
   oldCaIdleMinutes: wholeNumber('a number of minutes', 0, 525_600)
-    .default(0)
+    .default(60)
     .describe(
-      'In a rotation, keep trusting the old CA until no client has used it for this many minutes. With 0, it is retired after the grace period, and its clients are disconnected.',
+      'In a rotation, keep trusting the old CA until no client has used it for this many minutes. After a leak, set 0, which retires it after the grace period and disconnects its clients.',
     ),
   rotateInBackground: flag()
-    .default(false)
+    .default(true)
     .describe(
       'A deployment finishes as soon as the new CA is in use, if the old CA has signed it and stays trusted for its clients (oldCaIdleMinutes). Otherwise it also waits for the grace period.',
     ),

@@ -84,7 +84,7 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
       name: 'rotate',
       summary: 'Reissue the server, peer and client certificates with new keys',
       description:
-        'Requires --leaf-only. To rotate the CA, increment tls.caGeneration, and set tls.oldCaIdleMinutes to 60, or to 0 after a leak.',
+        'Requires --leaf-only. To rotate the CA, increment tls.caGeneration. After a leak, also set tls.oldCaIdleMinutes to 0.',
       examples: ['kubectl binnacle rotate --leaf-only -n db'],
       flags: [LEAF_ONLY],
       run: asJob(rotateTask),
@@ -106,7 +106,7 @@ function importTask(args: readonly string[], flags: Flags): Task {
 function rotateTask(_: readonly string[], flags: Flags): Task {
   if (!flags.bool(LEAF_ONLY.name))
     throw new UsageError(
-      'add --leaf-only to reissue the certificates under the current CA. To rotate the CA, increment tls.caGeneration, and set tls.oldCaIdleMinutes to 60, or to 0 after a leak',
+      'add --leaf-only to reissue the certificates under the current CA. To rotate the CA, increment tls.caGeneration. After a leak, also set tls.oldCaIdleMinutes to 0',
     );
   return { title: 'rotate', cronJob: 'reconcile', args: ['reconcile', '--reissue'] };
 }

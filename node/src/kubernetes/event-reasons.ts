@@ -149,7 +149,7 @@ export const RECONCILE_EVENTS = {
   ),
   ClientsDisconnected: warning(
     'A CA was retired while the named clients still used its certificates.',
-    'Restart them with the current Secret. To wait for them next time, set [`tls.oldCaIdleMinutes`](../tasks/certificates.md#wait-for-clients).',
+    'Restart them with the current Secret. To wait for them next time, do not leave [`tls.oldCaIdleMinutes`](../tasks/certificates.md#wait-for-clients) at 0.',
   ),
   ClientSecretWritten: normal("A declared client's Secret was written. The message says why."),
   ReconcileFailed: warning(

@@ -29,4 +29,4 @@ export const usedGenerationText = (setting: GenerationSetting, used: number): st
 export const rotationKindText = (idleMinutes: number): string =>
   idleMinutes > 0
     ? `this is a routine rotation: the old CA stays trusted until no client has used it for ${ageText(idleMinutes * 60_000)}. After a leak, set tls.oldCaIdleMinutes to 0`
-    : 'as after a leak, the old CA is retired after the grace period, which disconnects its clients. To wait for them, set tls.oldCaIdleMinutes to 60';
+    : 'as after a leak, the old CA is retired after the grace period, which disconnects its clients. To wait for them, remove the setting tls.oldCaIdleMinutes';

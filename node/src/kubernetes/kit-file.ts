@@ -40,7 +40,7 @@ const tls = z.object({
     .exactOptional(),
   /** How long a rotation waits for clients to load a Secret. Defaults to the reconciler's flag. */
   clientGraceSeconds: integerFrom(0).exactOptional(),
-  /** An old CA stays trusted until no client has used it for this long. */
+  /** An old CA stays trusted until no client has used it for this long. Absent means 0. */
   oldCaIdleMinutes: integerFrom(0).exactOptional(),
   /** Deployments do not wait for the grace period of a rotation that disconnects nobody. */
   rotateInBackground: z.boolean().exactOptional(),

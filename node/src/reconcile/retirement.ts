@@ -19,15 +19,12 @@ import {
   type Rotation,
 } from './rotation-state.ts';
 
-/**
- * How long an automatic rotation waits for clients, unless tls.oldCaIdleMinutes is set. It covers
- * clients that connect daily.
- */
+/** Nobody watches an automatic rotation, so it also waits for clients that connect only daily. */
 const AUTOMATIC_IDLE_MINUTES = 25 * 60;
 
 export function idleMinutesOf({ kit: { tls }, observed }: PlanInput): number {
   const isAutomatic = tls.issuer === 'self' && observed.authority?.isAutomatic;
-  return tls.oldCaIdleMinutes || (isAutomatic ? AUTOMATIC_IDLE_MINUTES : 0);
+  return Math.max(tls.oldCaIdleMinutes ?? 0, isAutomatic ? AUTOMATIC_IDLE_MINUTES : 0);
 }
 
 function oldSigners(rotation: Rotation): Signer[] {

@@ -16,7 +16,7 @@ import { repositoryDirectory } from '../../support/paths.ts';
 import { Background, type RunOptions } from '../../support/process.ts';
 import { KIND_CLUSTER } from '../cluster/kind.ts';
 import type { Namespace } from '../cluster/namespace.ts';
-import { RELEASES, rootOf, type Version } from '../cluster/releases.ts';
+import { isBefore, RELEASES, rootOf, type Version } from '../cluster/releases.ts';
 import { print } from '../commands.ts';
 import { Checkout, STACK } from './checkout.ts';
 import type { Config, Installer } from './installer.ts';
@@ -87,7 +87,7 @@ export class Pulumi implements Installer {
     const settings: Record<string, unknown> = {
       ...config,
       // Until 0.7.0, only the chart had this key.
-      ...(version !== 'current' && { commonLabels: undefined }),
+      ...(isBefore(version, '0.7.0') && { commonLabels: undefined }),
       namespace,
       context: `kind-${KIND_CLUSTER}`,
     };

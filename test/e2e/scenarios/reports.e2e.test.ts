@@ -26,7 +26,7 @@ scenario('raise a CA generation that was used before', { all: ['helm', 'pulumi']
 });
 
 scenario('delete the Secret of the CA by accident', { all: ['helm'] }, async (db) => {
-  await db.install({ members: 1, tls: { oldCaIdleMinutes: undefined } });
+  await db.install({ members: 1 });
   await db.step('delete it', { keepsPods: true }, async () => {
     await db.namespace.run('delete', 'secret/binnacle-ca', '--wait=false');
     await untilReported(db, 'status', /for 25 hours[^]*still uses a certificate of the old CA/);

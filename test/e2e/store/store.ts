@@ -21,7 +21,7 @@ const DEFAULTS: Config = {
   resources: { requests: { cpu: '50m', memory: '128Mi' }, limits: { memory: '1Gi' } },
   storage: { size: '2Gi', quota: '128MiB', labels: TEAM },
   // The bystanders see a changed Secret at once, whereas a kubelet takes up to 90 s.
-  tls: { clientGraceSeconds: 1, oldCaIdleMinutes: 60, rotateInBackground: true },
+  tls: { clientGraceSeconds: 1 },
   backup: { enabled: false },
 };
 
@@ -81,11 +81,13 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
     if (this.#version === undefined) await this.useVersion('current');
     this.config = merged(this.config, change);
     const version = this.#version!;
-    const unknown = {
-      ...(isBefore(version, '0.6.0') && { oldCaIdleMinutes: undefined }),
-      ...(isBefore(version, '0.7.0') && { rotateInBackground: undefined }),
+    // Earlier releases need these settings, where they have them, to keep the bystanders connected.
+    const isFrom = (first: string) => !isBefore(version, first) && isBefore(version, '0.10.0');
+    const tls = {
+      ...(isFrom('0.6.0') && { oldCaIdleMinutes: 60 }),
+      ...(isFrom('0.7.0') && { rotateInBackground: true }),
     };
-    await this.installer.configure(merged(this.config, { tls: unknown }), version);
+    await this.installer.configure(merged({ tls }, this.config), version);
   }
 
   async install(config: Config = {}, effects: Effects = {}): Promise<void> {

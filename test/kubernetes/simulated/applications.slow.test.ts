@@ -128,6 +128,14 @@ describe('a client that reads nothing again', () => {
     },
   );
 
+  test('that connects only daily is waited for by an automatic rotation', async () => {
+    const site = await install({ caLifetimeDays: 90, oldCaIdleMinutes: 60 });
+    await after(site, 61 * DAY_MS);
+    site.restart('nothing');
+    expect((await after(site, 24 * HOUR_MS)).reason).toBe('Deferred');
+    expect((await after(site, 2 * HOUR_MS)).reason).toBe('UpToDate');
+  });
+
   test('is named after it has missed a renewal', async () => {
     const site = await install();
     expect((await after(site, 300 * DAY_MS)).outdatedClients).toBeUndefined();
