@@ -3,7 +3,7 @@
 import { inspect } from 'node:util';
 
 type Test = (value: unknown) => boolean;
-/** Released programs may pass a value that `isTolerated`, so it only causes a warning. */
+/** A value that `isTolerated` has one plausible meaning, so it only causes a warning. */
 type Rule = readonly [expected: string, isValid: Test, isTolerated?: Test];
 
 const fieldOf = (value: unknown, name: string): unknown => Reflect.get(Object(value), name);
@@ -52,7 +52,8 @@ const RULES = new Map(
       noPut noDelete progressNotify fragment skipHashCheck`]: [
       'a boolean',
       (value) => typeof value === 'boolean',
-      () => true,
+      // 'false' would count as true.
+      (value) => !isText(value) || value === '',
     ],
     'id memberId targetId': ['a bigint', isId],
     lease: ['a lease, or its ID as a bigint', (value) => isId(value) || isId(fieldOf(value, 'id'))],
@@ -89,6 +90,9 @@ export function warn(message: string): void {
   process.emitWarning(message, 'BinnacleWarning');
 }
 
+export const unknownOption = (name: string): TypeError =>
+  new TypeError(`${JSON.stringify(name)} is not an option of this method; correct or remove it`);
+
 function checkValue(name: string, value: unknown): void {
   const rule = RULES.get(name);
   if (rule === undefined || rule[1](value)) return;
@@ -108,7 +112,7 @@ export function check(named: object): void {
 }
 
 /**
- * Warns of unknown options. Those of CallOptions are always known.
+ * Rejects unknown options, because ignoring a misspelled one changes the result. Those of CallOptions are always known.
  * @param known by default, the options of any method
  * @throws TypeError that names the option
  */
@@ -125,15 +129,16 @@ export function checkRequestOptions(options: object | null, known: readonly stri
 }
 
 function checkKnown(options: object | null, known: readonly string[] | undefined, isCall: boolean) {
-  if (options === null) throw new TypeError('options must be an object');
-  if (Array.isArray(options)) return warn('options of type array are ignored');
-  if (typeof options !== 'object') return warn(`options of type ${typeof options} are ignored`);
+  // `keys.map(client.get, client)` passes an index, and `isTemporary && { lease }` can be false.
+  if (typeof options === 'number' || (options !== null && !options)) return;
+  if (typeof options !== 'object' || options === null || Array.isArray(options))
+    throw new TypeError('options must be an object');
   for (const name in options) {
     const value = fieldOf(options, name);
     if (value === undefined || value === null) continue;
     if (!isCall && CALL_OPTIONS.includes(name)) continue;
     if (CALL_OPTIONS.includes(name) || known?.includes(name)) checkValue(name, value);
     else if (known !== undefined || !(RULES.has(name) || INTERNAL_OPTIONS.includes(name)))
-      warn(`the unknown option ${JSON.stringify(name)} is ignored`);
+      throw unknownOption(name);
   }
 }

@@ -2,7 +2,7 @@
 import { keyAfter } from '../base/bytes.ts';
 import { GrpcStatus, StatusError } from '../base/errors.ts';
 import { CompactionRequest, KVService } from '../wire/gen/rpc.ts';
-import { check, checkOptions, warn } from './arguments.ts';
+import { check, checkOptions } from './arguments.ts';
 import { json, keyRange, type Bytes, type KeySelector } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import {
@@ -99,8 +99,8 @@ export class KvClient {
     const { pageSize = 1_000, prefix: _p, fromKey: _f, ...rest } = options;
     if (!(pageSize > 0)) throw new RangeError('pageSize must be a positive number');
     const { limit, countOnly, sort } = options as RangeOptions; // JavaScript can pass these too
-    if (limit) warn('limit is ignored by getAll and pages; use range, or pageSize');
-    if (countOnly) warn('with countOnly, getAll and pages yield no keys; use count');
+    if (limit) throw new TypeError('getAll and pages have no limit; use range, or pageSize');
+    if (countOnly) throw new TypeError('getAll and pages have no countOnly; use count');
     // A page continues after the last key, so any other order must be read in one request.
     const isPaged = !sort?.by || (sort.by === 'key' && !isDescending(sort));
     const { rangeEnd } = keyRange(key, options);

@@ -6,7 +6,7 @@ import {
   SortOrder,
   SortTarget,
 } from '../wire/gen/rpc.ts';
-import { check, checkRequestOptions, warn } from './arguments.ts';
+import { check, checkRequestOptions, unknownOption } from './arguments.ts';
 import { keyRange, SELECTORS, toBytes, type Bytes, type KeySelector } from './keys.ts';
 
 /** A lease or its ID. */
@@ -113,10 +113,9 @@ export function rangeRequest(key: Bytes, options: RangeOptions = {}): RangeReque
 export function isDescending(sort: NonNullable<RangeOptions['sort']>): boolean {
   const order = String(sort.order || 'ascend');
   for (const name of Object.keys(sort))
-    if (name !== 'by' && name !== 'order')
-      warn(`the unknown option ${JSON.stringify(`sort.${name}`)} is ignored`);
+    if (name !== 'by' && name !== 'order') throw unknownOption(`sort.${name}`);
   if (!/^(asc|desc)(end|ending)?$/i.test(order))
-    warn(`sort.order ${JSON.stringify(order)} is ignored, because it must be ascend or descend`);
+    throw new TypeError(`sort.order is ${JSON.stringify(order)}, but must be ascend or descend`);
   return /^desc(end|ending)?$/i.test(order);
 }
 

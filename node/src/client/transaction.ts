@@ -2,7 +2,7 @@
 // committed only if nothing that it has read has changed. transaction-runner.ts repeats it.
 import { isEtcdError } from '../base/errors.ts';
 import type { Compare } from '../wire/gen/rpc.ts';
-import { check, checkOptions, warn } from './arguments.ts';
+import { check, checkOptions } from './arguments.ts';
 import { json, toBytes, type Bytes } from './keys.ts';
 import type { KvClient } from './kv.ts';
 import type { CallOptions } from './options.ts';
@@ -32,12 +32,12 @@ export interface Snapshot {
  * JavaScript programs can pass options to methods whose types have none. A value that is not an
  * object is ignored, because `keys.map(tx.get, tx)` passes an index.
  */
-function warnOfOptions(method: string, options: unknown): void {
+function rejectOptions(method: string, options: unknown): void {
   if (typeof options !== 'object' || options === null) return;
   for (const [name, value] of Object.entries(options))
     if (value)
-      warn(
-        `the option ${JSON.stringify(name)} of tx.${method} is ignored, because a transaction reads and deletes single keys. For a range, use client.txn()`,
+      throw new TypeError(
+        `tx.${method} has no option ${JSON.stringify(name)}, because a transaction reads and deletes single keys. For a range, use client.txn()`,
       );
 }
 
@@ -104,7 +104,7 @@ export class Transaction {
   getBytes(key: Bytes): Promise<Uint8Array | undefined>;
   async getBytes(key: Bytes, options?: unknown): Promise<Uint8Array | undefined> {
     this.#check({ key });
-    warnOfOptions('getBytes', options);
+    rejectOptions('getBytes', options);
     const id = idOf(key);
     const written = this.#writes.get(id);
     if (written !== undefined) return written.value;
@@ -129,7 +129,7 @@ export class Transaction {
   /** Like `getBytes`, decoded as UTF-8. */
   get(key: Bytes): Promise<string | undefined>;
   async get(key: Bytes, options?: unknown): Promise<string | undefined> {
-    warnOfOptions('get', options);
+    rejectOptions('get', options);
     const value = await this.getBytes(key);
     return value && textOf(value);
   }
@@ -138,7 +138,7 @@ export class Transaction {
   getJson<T>(key: Bytes, schema: Schema<T>): Promise<T | undefined>;
   async getJson<T>(key: Bytes, schema: Schema<T>, options?: unknown): Promise<T | undefined> {
     check({ schema });
-    warnOfOptions('getJson', options);
+    rejectOptions('getJson', options);
     const text = await this.get(key);
     return text === undefined ? undefined : parseValue(textOf(key), text, schema);
   }
@@ -168,7 +168,7 @@ export class Transaction {
   delete(key: Bytes): void;
   delete(key: Bytes, options?: unknown): void {
     this.#check({ key });
-    warnOfOptions('delete', options);
+    rejectOptions('delete', options);
     this.#writes.set(idOf(key), { value: undefined, op: op.delete(key) });
   }
 

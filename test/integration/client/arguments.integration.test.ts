@@ -46,15 +46,15 @@ test('an odd argument works or is named, and harms no other call', async () => {
   ]);
 });
 
-test('what released programs may pass keeps working, with one warning', async () => {
+test('a value with one plausible meaning works, with one warning', async () => {
   vi.resetModules();
   const fresh = await import('../../../node/src/client/index.ts');
   using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   using other = new fresh.Client({ endpoints: cluster.endpoints, tls: cluster.clientTls! });
-  for (const options of [{ prefx: true }, { prefx: true, limit: '5' }])
+  for (const options of [{ prefix: 1 }, { prefix: 1, limit: '5' }])
     await other.range('a', options as never);
   expect((await other.leases.grant(60.5)).ttl).toBe(60);
-  expect(warn.mock.calls).toEqual([['the unknown option "prefx" is ignored', 'BinnacleWarning']]);
+  expect(warn.mock.calls).toEqual([['prefix is 1, but must be a boolean', 'BinnacleWarning']]);
 });
 
 test('a missing key compares as 0, false is no lease, and a URL is an endpoint', async () => {
@@ -72,11 +72,8 @@ test('a missing key compares as 0, false is no lease, and a URL is an endpoint',
   expect(await watch.created).toBeGreaterThan(0);
 });
 
-test('an order is honored, and an option that a method cannot honor causes a warning', async () => {
-  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  vi.resetModules();
-  const fresh = await import('../../../node/src/client/index.ts');
-  using other = new fresh.Client({ endpoints: cluster.endpoints, tls: cluster.clientTls! });
+test('an order is honored, and an option that a method cannot honor is rejected', async () => {
+  using other = new Client({ endpoints: cluster.endpoints, tls: cluster.clientTls! });
   for (const key of ['b', 'c', 'a']) await other.put(`sorted/${key}`, key);
   const all = async (options: object) => {
     const pages = other.getAll('sorted/', { prefix: true, pageSize: 2, ...options });
@@ -84,19 +81,23 @@ test('an order is honored, and an option that a method cannot honor causes a war
   };
   expect(await all({ sort: { by: 'key', order: 'desc' } })).toBe('cba');
   expect(await all({ sort: { by: 'create' } })).toBe('bca');
-  expect(warn).not.toHaveBeenCalled();
 
-  expect(await all({ limit: 1 })).toBe('abc');
-  expect(await all({ sort: { by: 'key', order: 'down', direction: -1 } })).toBe('abc');
-  await other.transaction(async (tx) => {
-    await Reflect.apply(tx.get, tx, ['sorted/', { prefix: true }]);
-    Reflect.apply(tx.delete, tx, ['sorted/', { prefix: true }]);
-  });
-  expect(warn.mock.calls.map(([text]) => text)).toEqual(
-    ['limit', 'sort.direction', '"down"', 'tx.get', 'tx.delete'].map((name) =>
-      expect.stringContaining(name),
-    ),
-  );
+  const prefix = ['sorted/', { prefix: true }];
+  const calls: Record<string, () => Promise<unknown>> = {
+    'no limit': () => all({ limit: 1 }),
+    'no countOnly': () => all({ countOnly: true }),
+    'sort.direction': () => all({ sort: { by: 'key', direction: -1 } }),
+    '"down"': () => all({ sort: { by: 'key', order: 'down' } }),
+    '"prefx"': () => other.range('sorted/', { prefx: true } as never),
+    '"leaseId"': () => other.put('sorted/d', '', { leaseId: 5n } as never),
+    'must be an object': () => other.put('sorted/d', '', 5n as never),
+    'must be a boolean': () => other.delete('sorted/', { prefix: 'false' } as never),
+    'tx.get': () => other.transaction((tx) => Reflect.apply(tx.get, tx, prefix)),
+    'tx.delete': () => other.transaction((tx) => Reflect.apply(tx.delete, tx, prefix)),
+    '"tsl"': async () => new Client({ endpoints: cluster.endpoints, tsl: {} } as never),
+  };
+  for (const [text, call] of Object.entries(calls)) await expect(call).rejects.toThrow(text);
+  expect(await all({})).toBe('abc');
 });
 
 test('a watch fails with wrong TLS settings, but waits for a member that is down', async () => {
