@@ -104,8 +104,8 @@ tls:
   # trusted for its clients (oldCaIdleMinutes). Otherwise it also waits for the grace period.
   rotateInBackground: true
   # Members trust only the intermediate CA that signs their certificates, and not the other CAs
-  # under its root.
-  pinIssuer: false
+  # under its root. If unset, true with certManager.issuerName.
+  # pinIssuer:
   # Certificate renewal.
   renewal:
     # Cron schedule (UTC) of the reconcile Job, which checks for a new CA at cert-manager's issuer,

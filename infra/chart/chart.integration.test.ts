@@ -28,6 +28,12 @@ import { ALL_CONFLICTS, valuesBreaking } from './testing/conflicts.ts';
 import { CONTRADICTIONS, REFUSED } from './testing/invalid-values.ts';
 
 const read = (path: string): string => readFileSync(join(CHART, path), 'utf8');
+
+async function kitTlsOf(tls: unknown): Promise<KitFile['tls']> {
+  const { data } = find(await template({ tls }), 'ConfigMap', 'binnacle-config');
+  return (JSON.parse((data as Record<string, string>)['kit.json']!) as KitFile).tls;
+}
+
 describe('generated files', () => {
   const files = generatedFiles(read('README.md'));
   it.each(Object.keys(files))('%s is what npm run generate writes', (path) => {
@@ -255,10 +261,19 @@ describe.concurrent('conventions', () => {
     [{ rotateInBackground: false }, { oldCaIdleMinutes: 60 }],
   ])('with the TLS settings %j, a rotation runs with %j', async ([tls, expected], test) => {
     needsHelm(test);
-    const { data } = find(await template({ tls }), 'ConfigMap', 'binnacle-config');
-    const kit = JSON.parse((data as Record<string, string>)['kit.json']!) as KitFile;
-    const { oldCaIdleMinutes, rotateInBackground } = kit.tls;
+    const { oldCaIdleMinutes, rotateInBackground } = await kitTlsOf(tls);
     expect({ oldCaIdleMinutes, rotateInBackground }).toEqual(expected);
+  });
+
+  const company = { issuer: 'cert-manager', certManager: { issuerName: 'company' } };
+  it.for([
+    [company, true],
+    [{ ...company, pinIssuer: false }, undefined],
+    [{ issuer: 'cert-manager' }, undefined],
+    [{}, undefined],
+  ])('with the TLS settings %j, pinIssuer is %s', async ([tls, expected], test) => {
+    needsHelm(test);
+    expect((await kitTlsOf(tls)).pinIssuer).toBe(expected);
   });
 
   it('no object is a hook: tools that drop hooks deploy the same', async (test) => {

@@ -248,7 +248,7 @@ export interface TlsArgs {
   rotateInBackground?: Input<boolean>;
   /**
    * Members trust only the intermediate CA that signs their certificates, and not the other CAs
-   * under its root. Default: false.
+   * under its root. If unset, true with certManager.issuerName.
    */
   pinIssuer?: Input<boolean>;
   /** Certificate renewal. */

@@ -73,7 +73,9 @@ function tlsOf(setup: ClusterSetup): KitTls {
     clientGraceSeconds: tls.clientGraceSeconds,
     ...(tls.oldCaIdleMinutes > 0 && { oldCaIdleMinutes: tls.oldCaIdleMinutes }),
     ...(tls.rotateInBackground && { rotateInBackground: true }),
-    ...(tls.pinIssuer && { pinIssuer: true }),
+    ...((tls.pinIssuer ?? (tls.issuer === 'cert-manager' && issuerName !== '')) && {
+      pinIssuer: true,
+    }),
     extraSans: tls.extraSans,
     serverSecret: serverTls,
     peerSecret: peerTls,

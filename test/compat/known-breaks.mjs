@@ -24,6 +24,8 @@ const KNOWN_BREAKS = {
   '0.10.0': [
     // A CA rotation waits for clients.
     /^removed: \S+\.tls\.(oldCaIdleMinutes: default 0|rotateInBackground: default false)$/,
+    // Members trust only the intermediate CA of a cert-manager issuer.
+    /^removed: \S+\.tls\.pinIssuer: default false$/,
   ],
 };
 

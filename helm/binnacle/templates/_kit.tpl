@@ -35,7 +35,10 @@
 {{- end }}
 {{- with int $tls.oldCaIdleMinutes }}{{ $_ := set $kit.tls "oldCaIdleMinutes" . }}{{ end }}
 {{- if $tls.rotateInBackground }}{{ $_ := set $kit.tls "rotateInBackground" true }}{{ end }}
-{{- if $tls.pinIssuer }}{{ $_ := set $kit.tls "pinIssuer" true }}{{ end }}
+{{- $hasOwnIssuer := and (eq $tls.issuer "cert-manager") $tls.certManager.issuerName }}
+{{- if kindIs "bool" $tls.pinIssuer | ternary $tls.pinIssuer $hasOwnIssuer }}
+{{- $_ := set $kit.tls "pinIssuer" true }}
+{{- end }}
 {{- if eq $tls.issuer "cert-manager" }}
 {{- $_ := set $kit.tls "certManager" (pick $tls.certManager "issuerName" "issuerKind") }}
 {{- end }}

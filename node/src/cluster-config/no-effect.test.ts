@@ -4,7 +4,8 @@ import { NO_EFFECT, noEffectWarnings, valueAt } from './no-effect.ts';
 import { restartWarnings } from './tls.ts';
 
 test('every key of the table exists', () => {
-  const defaults = clusterSchema.parse({});
+  // tls.pinIssuer has no fixed default.
+  const defaults = clusterSchema.parse({ tls: { pinIssuer: false } });
   const keys = NO_EFFECT.flatMap((rule) => [...rule.keys, ...Object.keys(rule.when)]);
   expect(keys.filter((key) => valueAt(defaults, key) === undefined)).toEqual([]);
 });

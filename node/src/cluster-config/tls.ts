@@ -131,9 +131,9 @@ export const tls = section({
       'A deployment finishes as soon as the new CA is in use, if the old CA has signed it and stays trusted for its clients (oldCaIdleMinutes). Otherwise it also waits for the grace period.',
     ),
   pinIssuer: flag()
-    .default(false)
+    .optional()
     .describe(
-      'Members trust only the intermediate CA that signs their certificates, and not the other CAs under its root.',
+      'Members trust only the intermediate CA that signs their certificates, and not the other CAs under its root. If unset, true with certManager.issuerName.',
     ),
   renewal: renewal.prefault({}).describe('Certificate renewal.'),
   extraSans: z

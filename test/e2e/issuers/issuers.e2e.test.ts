@@ -164,6 +164,7 @@ scenario('renew and pin an intermediate CA', WITH_HELM, async (db) => {
   const secrets = await install(db, {
     issuer,
     certManager: { issuerName: 'team', keyAlgorithm: 'RSA' },
+    pinIssuer: false,
   });
   const [leaf, ca] = await chainOf('binnacle-peer-tls');
   assert.ok(leaf!.validToDate > ca!.validToDate && leaf!.publicKey.asymmetricKeyType === 'rsa');
@@ -177,7 +178,7 @@ scenario('renew and pin an intermediate CA', WITH_HELM, async (db) => {
       assert.equal(String((await chainOf(`binnacle-${role}-tls`))[1]), String(renewed));
     const stranger = await db.mount('stranger');
     assert.equal(await handshake(db, stranger.tls), '');
-    await db.change({ tls: { pinIssuer: true } });
+    await db.change({ tls: { pinIssuer: undefined } });
     await untilRejected(db, stranger.tls);
   });
 });

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { CONFIG_MAPS, SECRETS, type KitTls } from '../../../node/src/kubernetes/index.ts';
 import { hasValidChain } from '../../../node/src/platform/x509/chain.ts';
-import { Applications } from './applications.ts';
+import { Applications, KINDS } from './applications.ts';
 import { ISSUER_SETTINGS } from '../../../node/src/reconcile/testing/issuers.ts';
 import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
 import { DAY_MS } from '../../../node/src/reconcile/testing/planner.ts';
@@ -161,6 +161,22 @@ describe("a company's PKI", () => {
     site.change('my-peer', { 'ca.crt': ca });
     await site.configure({ trustBundle: { kind: 'ConfigMap', name: 'cas', key: 'pem' } });
     expect(subjects(site, 'peer')).toEqual(['CN=Issuing CA']);
+  });
+
+  const pinned = { ...company, pinIssuer: true };
+  test.each([
+    ['an upgrade', company, pinned],
+    ['a change to the issuer', ISSUER_SETTINGS.self, pinned],
+    ['a change from the issuer', pinned, { ...ISSUER_SETTINGS.self, pinIssuer: false }],
+  ])('%s also changes the default of pinning, and locks nobody out', async (_, from, to) => {
+    const site = await install({ ...from, oldCaIdleMinutes: 60, rotateInBackground: true });
+    const restartAll = () => KINDS.forEach((kind) => site.restart(kind));
+    await site.configure(to, from === company ? undefined : restartAll);
+    restartAll();
+    const { reason, message } = await after(site, 2 * HOUR_MS);
+    expect(reason, message).toBe('UpToDate');
+    for (const role of ['server', 'peer']) expect(subjects(site, role)).not.toContain('CN=Company');
+    expect([...site.lockedOut]).toEqual([]);
   });
 
   test('pinning excludes the root from members only, and can be turned on and off', async () => {
