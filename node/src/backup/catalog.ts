@@ -6,7 +6,7 @@ import {
   type StoredObject,
 } from './destinations/destination.ts';
 import { correctedDates, redated } from './dates.ts';
-import { BackupError } from './errors.ts';
+import { BackupError, isBackupError } from './errors.ts';
 import { backupOf, manifestObject, startedAtMs, type Manifest } from './manifest.ts';
 import { loadManifest } from './manifest-store.ts';
 import { backupsToChooseFrom, isOwnedBy, type Owner } from './owner.ts';
@@ -23,9 +23,6 @@ const ACCEPTED = '.accepted';
  */
 export const acceptanceOf = (name: string): string => `${name}${ACCEPTED}`;
 
-export const isAccepted = (objects: readonly StoredObject[], name: string): boolean =>
-  objects.some((object) => object.name === acceptanceOf(name));
-
 export interface Catalog {
   /** Newest first. */
   readonly backups: readonly Manifest[];
@@ -40,6 +37,8 @@ export interface Catalog {
   readonly correctedDatesMs?: ReadonlyMap<string, number>;
   /** The upload time of each object, by the destination's clock. */
   readonly storedAtMs?: ReadonlyMap<string, number>;
+  /** The backups and timelines that `backup accept` has marked. */
+  readonly accepted?: ReadonlySet<string>;
   /** Manifests that cannot be read, with the reason. */
   readonly unreadable: readonly { readonly object: string; readonly reason: string }[];
 }
@@ -47,6 +46,14 @@ export interface Catalog {
 /** @throws BackupError Destination */
 export async function loadCatalog(destination: Destination): Promise<Catalog> {
   return catalogOf(destination, await listBackupObjects(destination.openListing()));
+}
+
+/** Empty if the credentials can only write, which is enough to save a backup. */
+export function loadCatalogIfAllowed(destination: Destination): Promise<Catalog> {
+  return loadCatalog(destination).catch((error: unknown) => {
+    if (!isBackupError(error, 'Destination')) throw error;
+    return catalogOf(destination, []);
+  });
 }
 
 /** The names of backups start with a digit, so this does not list the archive's log. */
@@ -77,6 +84,9 @@ export async function catalogOf(
     const numbers = byBackup.get(name)?.flatMap(({ amendment }) => amendment ?? []);
     return loadManifest(destination, { name, amendments: numbers?.sort((a, b) => a - b) });
   };
+  const accepted = new Set(
+    objects.flatMap(({ name }) => (name.endsWith(ACCEPTED) ? name.slice(0, -ACCEPTED.length) : [])),
+  );
   const backups: Manifest[] = [];
   const unreadable: { object: string; reason: string }[] = [];
   for (let at = 0; at < manifests.length; at += PARALLEL) {
@@ -85,9 +95,7 @@ export async function catalogOf(
     for (const [i, read] of loaded.entries()) {
       if (typeof read === 'string')
         unreadable.push({ object: manifestObject(slice[i] ?? ''), reason: read });
-      else if (read?.replaces && (!names.has(read.replaces) || isAccepted(objects, read.replaces)))
-        backups.push({ ...read, replaces: undefined });
-      else if (read !== undefined) backups.push(read);
+      else if (read !== undefined) backups.push(withReplaced(read, names, accepted));
     }
   }
   const storedAtMs = new Map(objects.map(({ name, modifiedAtMs }) => [name, modifiedAtMs]));
@@ -98,7 +106,19 @@ export async function catalogOf(
     .filter(({ isManifest, name }) => !isManifest && !names.has(name))
     .map(({ object }) => object);
   const incomplete = incompleteAmong(backups, objects);
-  return { backups, orphans, incomplete, unreadable, correctedDatesMs, storedAtMs };
+  return { backups, orphans, incomplete, unreadable, correctedDatesMs, storedAtMs, accepted };
+}
+
+/** Drops `replaces` once that backup is gone or accepted. Only acceptance links the two clusters. */
+function withReplaced(
+  backup: Manifest,
+  names: ReadonlySet<string>,
+  accepted: ReadonlySet<string>,
+): Manifest {
+  const { replaces, cluster, lineage = { instance: `${cluster.id}-new`, follows: [] } } = backup;
+  if (replaces === undefined) return backup;
+  if (accepted.has(replaces)) return { ...backup, replaces: undefined };
+  return { ...backup, lineage, replaces: names.has(replaces) ? replaces : undefined };
 }
 
 function incompleteAmong(

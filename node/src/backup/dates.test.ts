@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { choose, loadCatalog } from './catalog.ts';
 import { dateWarnings } from './dates.ts';
+import { BackupError } from './errors.ts';
 import { updateManifest } from './manifest-store.ts';
 import { prune } from './prune.ts';
 import { VERIFIED, manifestAt } from './testing/manifests.ts';
@@ -49,12 +50,12 @@ test('a wrong date neither expires a backup nor keeps it', async () => {
   expect(await keptRevisions(destination, 7)).toEqual([5, 4, 3]);
 });
 
-test('if the destination shared the wrong clock, the choice comes with a warning', async () => {
+test('if the destination shared the wrong clock, the choice is an error', async () => {
   const catalog = await loadCatalog(await storing([[5], [3], [4]]));
   const warningFor = (choice: { time?: Date }): string =>
     dateWarnings(catalog, choice, choose(catalog, choice, '')).join();
-  expect(warningFor({})).toMatch(/uncertain.*earlier backup.*--revision/);
-  expect(warningFor({ time: daysAgo(3.5) })).toMatch(/uncertain.*later backup.*--revision/);
+  expect(() => warningFor({})).toThrow(/uncertain.*earlier backup.*--revision/);
+  expect(() => warningFor({ time: daysAgo(3.5) })).toThrow(/uncertain.*later backup.*--revision/);
   expect(warningFor({ time: daysAgo(4.5) })).toBe('');
 });
 
@@ -70,4 +71,14 @@ test('a clock that is ahead of the destination expires nothing, but time that pa
   expect(await keptRevisions(ahead, 7)).toEqual([4, 3, 2]);
   expect(ahead.objects.size).toBe(6);
   expect(await keptRevisions(await storing(ages), 7)).toEqual([4]);
+});
+
+test('an upload in progress is not pruned by a machine whose clock is ahead', async () => {
+  const destination = await storing([[0.3]], 0.2);
+  const { data } = manifestAt(daysAgo(0.2).toISOString());
+  await destination.put(data.object, new Uint8Array(0));
+  expect((await prune(destination, { count: 0, days: 7 })).leftovers).toBe(0);
+  destination.put = () => Promise.reject(new BackupError('Destination', 'access denied'));
+  expect((await prune(destination, { count: 0, days: 7 })).leftovers).toBe(0);
+  expect(destination.objects.has(data.object)).toBe(true);
 });

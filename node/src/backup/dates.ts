@@ -2,8 +2,8 @@
 // upload times show when that clock was wrong.
 import { randomBytes } from 'node:crypto';
 import type { Destination } from './destinations/destination.ts';
-import { isBackupError } from './errors.ts';
-import type { Manifest } from './manifest.ts';
+import { BackupError, isBackupError } from './errors.ts';
+import { instanceOf, type Manifest } from './manifest.ts';
 import { isOwnedBy, ownerText } from './owner.ts';
 
 /** A backup's date agrees with its upload time if the upload ended within this time of it. */
@@ -24,12 +24,12 @@ export function correctedDates(
 ): Map<string, number> {
   const all = backups
     .filter(({ reason, data }) => reason !== 'imported' && storedAtMs.has(data.object))
-    .map(({ name, cluster, replaces, content, savedAt, data }) => ({
-      name,
-      history: `${ownerText(cluster)} ${cluster.id} ${replaces}`,
-      revision: content.revision,
-      savedMs: Date.parse(savedAt),
-      storedMs: storedAtMs.get(data.object)!,
+    .map((backup) => ({
+      name: backup.name,
+      history: `${ownerText(backup.cluster)} ${instanceOf(backup)}`,
+      revision: backup.content.revision,
+      savedMs: Date.parse(backup.savedAt),
+      storedMs: storedAtMs.get(backup.data.object)!,
     }));
   const corrected = new Map<string, number>();
   for (const history of Map.groupBy(all, (one) => one.history).values()) {
@@ -58,21 +58,23 @@ export function redated(catalog: Dated, backup: Manifest): Manifest {
   return dateMs === undefined ? backup : { ...backup, savedAt: new Date(dateMs).toISOString() };
 }
 
-/** Why the chosen backup may not be the latest one, or the last one before a time. */
+/**
+ * Reports that the chosen backup was selected by a corrected date.
+ * @throws BackupError Refused if it may not be the latest one, or the last one before a time
+ */
 export function dateWarnings(
   catalog: Dated & { readonly backups: readonly Manifest[] },
   { time, revision }: { readonly time?: Date; readonly revision?: number },
   chosen: Manifest,
 ): string[] {
-  const { name, savedAt, cluster, content, replaces } = chosen;
+  const { name, savedAt, cluster, content } = chosen;
   const actual = redated(catalog, chosen).savedAt;
   if (actual !== savedAt)
     return [`backup ${name} is dated by a wrong clock: it was stored at ${actual}`];
   const own = catalog.backups.filter(
     (one) =>
       isOwnedBy(one, cluster) &&
-      one.cluster.id === cluster.id &&
-      one.replaces === replaces &&
+      instanceOf(one) === instanceOf(chosen) &&
       one.reason !== 'imported',
   );
   const at = own.indexOf(chosen);
@@ -83,9 +85,10 @@ export function dateWarnings(
   const isBehind = next !== undefined && next.newestRevision < content.revision;
   const other = time === undefined ? higher : isBehind ? next : undefined;
   if (other === undefined || revision !== undefined) return [];
-  return [
+  throw new BackupError(
+    'Refused',
     `the order of the backups is uncertain: ${name} has revision ${content.revision}, but the ${other === next ? 'later' : 'earlier'} backup ${other.name} has revision ${other.content.revision}. Either a clock was wrong, or the cluster lost data. Select a backup with --revision or --name`,
-  ];
+  );
 }
 
 /** Reads the destination's clock from an empty object. Undefined if that cannot be written. */

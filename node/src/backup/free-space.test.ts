@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { loadCatalog } from './catalog.ts';
 import { updateManifest } from './manifest-store.ts';
 import { planEviction } from './free-space.ts';
+import { deletable, identityOf } from './lineage.ts';
 import type { Manifest } from './manifest.ts';
 import { VERIFIED, manifestAt } from './testing/manifests.ts';
 import { MemoryDestination } from './testing/memory-destination.ts';
@@ -27,13 +28,14 @@ async function remaining(
     await destination.put(manifest.data.object, Buffer.alloc(storedBytes));
   }
   const catalog = await loadCatalog(destination);
+  const own = deletable(catalog, { name: 'shop' }, identityOf(catalog.backups[0]!))!;
   const shortage = {
     owner: { name: 'shop' },
     missingBytes: databaseBytes - 50,
     verifies,
     restoring,
   };
-  const { deleted, unproven } = planEviction(catalog, shortage, new Date('2026-02-01'));
+  const { deleted, unproven } = planEviction(own, shortage, new Date('2026-02-01'));
   const dayOf = ({ savedAt }: Manifest) => new Date(savedAt).getUTCDate();
   return catalog.backups
     .filter((one) => !deleted.includes(one))

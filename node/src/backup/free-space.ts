@@ -3,7 +3,7 @@
 import type { Catalog } from './catalog.ts';
 import type { Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';
-import { isAhead, newestOfCluster } from './retention.ts';
+import { isAhead } from './retention.ts';
 
 export interface Shortage {
   readonly owner: Owner;
@@ -40,11 +40,9 @@ export function planEviction(
   { owner, missingBytes, marginBytes = 0, verifies, restoring }: Shortage,
   now = new Date(),
 ): Eviction {
-  const all = backups
+  const own = backups
     .filter((one) => one.archive === undefined && isOwnedBy(one, owner) && !isAhead(one, now))
     .sort((a, b) => b.savedAt.localeCompare(a.savedAt));
-  const { replaces } = newestOfCluster(all, now) ?? {};
-  const own = all.filter((one) => replaces === undefined || one.replaces === replaces);
   const intact = own.filter(({ name, failed }) => failed === null && !incomplete.has(name));
   const good = intact.filter(({ verified }) => verified !== null || !verifies);
   const isValuable = (one: Manifest): boolean => good.includes(one) || isUnique(one);

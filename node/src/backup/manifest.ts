@@ -56,6 +56,18 @@ export interface RestoreLink {
   readonly isUndo: boolean;
 }
 
+/** Which cluster a backup is of, where several have used one name. See lineage.ts. */
+export interface Lineage {
+  /** The cluster ID, with a suffix if another cluster at the destination has the same one. */
+  readonly instance: string;
+  /** The other instances that a restore or `backup accept` links to this one. */
+  readonly follows: readonly string[];
+  /** The members that had this data before it was restored. */
+  readonly formerMembers?: readonly string[];
+  /** When the instance was first backed up, in ISO 8601. The first backup does not have it. */
+  readonly since?: string;
+}
+
 export interface Manifest {
   /** 2 only if it is compressed, so that version 0.7 can read every other backup. */
   readonly format: 1 | 2;
@@ -69,11 +81,11 @@ export interface Manifest {
   readonly reason: string;
   /** In a safety backup: the restore that it precedes. Version 0.3 does not record it. */
   readonly restore?: RestoreLink | undefined;
-  /**
-   * The last backup of an earlier cluster with this name, whose data this cluster lacks. See
-   * replaced.ts.
-   */
+  /** The last backup of an earlier cluster with this name, whose data this cluster lacks. */
   readonly replaces?: string | undefined;
+  /** Versions before 0.10 record neither this nor `isAuthEnabled`. */
+  readonly lineage?: Lineage;
+  readonly isAuthEnabled?: boolean | undefined;
   /** The member's state just before the snapshot. The snapshot contains at least this. */
   readonly content: ContentMark;
   /** Upper bound of the snapshot's revision: the member's revision when the first bytes arrived. */
@@ -121,6 +133,9 @@ export const heldBy = ({ verified, content }: Manifest): ContentMark => ({
   ...content,
   ...verified,
 });
+
+export const instanceOf = ({ lineage, cluster }: Manifest): string =>
+  lineage?.instance ?? cluster.id;
 
 export function newBackupName(now: Date): string {
   const time = now.toISOString().replace(/[-:]|\.\d+/g, '');
@@ -180,6 +195,14 @@ const essentials = z.object({
   name: z.string(),
   savedAt: z.string(),
   cluster: z.object({ name: z.string(), id: z.string() }),
+  lineage: z
+    .object({
+      instance: z.string(),
+      follows: z.array(z.string()),
+      formerMembers: z.array(z.string()).optional(),
+      since: z.iso.datetime().optional(),
+    })
+    .optional(),
   content: z.object(mark),
   newestRevision: z.int(),
   data: z.object({ object: z.string(), ...stored }),

@@ -3,6 +3,7 @@ import { loadCatalog, type Catalog } from './catalog.ts';
 import { destinationTimeMs, redated } from './dates.ts';
 import type { Destination } from './destinations/destination.ts';
 import { unlessImmutable } from './errors.ts';
+import { deletable, type Identity } from './lineage.ts';
 import type { Manifest } from './manifest.ts';
 import { removeBackup } from './manifest-store.ts';
 import { ownedBy, ownerText, type Owner } from './owner.ts';
@@ -19,12 +20,16 @@ export interface Pruned {
   readonly locked: number;
   /** Number of orphaned data objects and interrupted uploads. */
   readonly leftovers: number;
+  /** The names that were not pruned, because several clusters use them. */
+  readonly shared: readonly string[];
   readonly kept: Catalog;
 }
 
 export interface PruneOptions {
   /** Prunes only this cluster's backups. If undefined, prunes those of every cluster. */
   readonly owner?: Owner | undefined;
+  /** The owner's cluster. Without it, a name that several clusters use is not pruned. */
+  readonly running?: Identity | undefined;
   /** The default is this machine's clock, unless the destination's shows that it is ahead. */
   readonly now?: Date;
   readonly dryRun?: boolean;
@@ -34,39 +39,60 @@ export interface PruneOptions {
 export async function prune(
   destination: Destination,
   retention: Retention,
-  { owner, now, dryRun = false }: PruneOptions = {},
+  { owner, running, now, dryRun = false }: PruneOptions = {},
 ): Promise<Pruned> {
   const catalog = await loadCatalog(destination);
-  const dueAt = (timeMs: number) => dueAmong(catalog, owner, retention, new Date(timeMs));
-  let nowMs = now?.getTime() ?? Date.now();
+  const { lineages, shared } = lineagesIn(catalog, owner, running);
+  const dueAt = (timeMs: number) =>
+    lineages.flatMap((backups) => dueAmong(catalog, backups, retention, new Date(timeMs)));
+  const localMs = now?.getTime() ?? Date.now();
   const lastStoredMs = [...(catalog.storedAtMs?.values() ?? [])].reduce(
     (a, b) => Math.max(a, b),
     0,
   );
-  const certain = dueAt(Math.min(nowMs, lastStoredMs + TRUSTED_AHEAD_MS));
-  const dependsOnClock = dueAt(nowMs).some((backup) => !certain.includes(backup));
-  if (now === undefined && !dryRun && dependsOnClock)
-    nowMs = Math.min(nowMs, (await destinationTimeMs(destination)) ?? Infinity);
-  const due = dueAt(nowMs);
+  let probe: Promise<number> | undefined;
+  /** The earlier of the two clocks. If the destination's is unknown, its last upload stands in. */
+  const agreedMs = (): Promise<number> =>
+    now !== undefined || dryRun
+      ? Promise.resolve(localMs)
+      : (probe ??= destinationTimeMs(destination).then((ms) =>
+          Math.min(localMs, ms ?? lastStoredMs),
+        ));
+  const trustedMs = Math.min(localMs, lastStoredMs + TRUSTED_AHEAD_MS);
+  const certain = dueAt(trustedMs);
+  const dependsOnClock = dueAt(localMs).some((backup) => !certain.includes(backup));
+  const due = dependsOnClock ? dueAt(await agreedMs()) : certain;
   const deleted: Manifest[] = [];
   for (const backup of due)
     if (dryRun || (await removeBackup(destination, backup))) deleted.push(backup);
   let leftovers = 0;
-  for (const name of abandonedIn(catalog, nowMs))
+  const hasOrphans = abandonedIn(catalog, localMs).length > 0;
+  for (const name of hasOrphans ? abandonedIn(catalog, await agreedMs()) : [])
     if (dryRun || (await unlessImmutable(destination.remove(name)))) leftovers++;
-  if (!dryRun) leftovers += await destination.sweep();
+  if (!dryRun) leftovers += await destination.sweep(agreedMs);
   const backups = catalog.backups.filter((backup) => !deleted.includes(backup));
-  return { deleted, locked: due.length - deleted.length, leftovers, kept: { ...catalog, backups } };
+  const locked = due.length - deleted.length;
+  return { deleted, locked, leftovers, shared, kept: { ...catalog, backups } };
 }
 
-function dueAmong(catalog: Catalog, owner: Owner | undefined, retention: Retention, now: Date) {
+/** Retention applies to each lineage, so that a busy cluster does not evict another's backups. */
+function lineagesIn(catalog: Catalog, owner: Owner | undefined, running: Identity | undefined) {
+  const lineages: Manifest[][] = [];
+  const shared: string[] = [];
+  const names = Map.groupBy(ownedBy(catalog.backups, owner), ({ cluster }) => ownerText(cluster));
+  for (const [name, [first]] of names) {
+    const own = deletable(catalog, first!.cluster, running);
+    if (own === undefined) shared.push(name);
+    else lineages.push(ownedBy(own.backups, first!.cluster));
+  }
+  return { lineages, shared };
+}
+
+function dueAmong(catalog: Catalog, backups: Manifest[], retention: Retention, now: Date) {
   // The archiver prunes its base backups by the recovery window.
-  const concerned = ownedBy(catalog.backups, owner).filter(({ archive }) => archive === undefined);
+  const concerned = backups.filter(({ archive }) => archive === undefined);
   const dated = concerned.map((backup) => redated(catalog, backup));
-  // Retention applies per cluster, so that a busy cluster does not evict another's backups.
-  const due = [...Map.groupBy(dated, ({ cluster }) => ownerText(cluster)).values()].flatMap(
-    (backups) => expired(backups, retention, now),
-  );
+  const due = expired(dated, retention, now);
   return due.map((backup) => concerned[dated.indexOf(backup)]!);
 }
 

@@ -17,17 +17,15 @@ const DAY_MS = 24 * 60 * 60 * 1000;
  * Returns the backups that exceed both the count and the age. Failed backups do not count, so that
  * a series of failures cannot evict good ones. Backups dated in the future do not count either, and
  * are kept until that date. The newest verified backup is always kept or, if none is verified, the
- * newest backup. So are all backups of a cluster that an empty one has replaced.
- * @param all one cluster's backups, newest first
+ * newest backup.
+ * @param backups one lineage's backups, newest first
  */
 export function expired(
-  all: readonly Manifest[],
+  backups: readonly Manifest[],
   { count, days }: Retention,
   now: Date,
 ): Manifest[] {
   if (count === 0 && days === 0) return [];
-  const { replaces } = newestOfCluster(all, now) ?? {};
-  const backups = all.filter((backup) => replaces === undefined || backup.replaces === replaces);
   const usable = backups.filter((backup) => backup.failed === null && !isAhead(backup, now));
   const alwaysKept = usable.find(({ verified }) => verified !== null) ?? usable[0] ?? backups[0];
   const newest = new Set(usable.slice(0, count));

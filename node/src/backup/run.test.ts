@@ -30,7 +30,7 @@ async function fourBackupsOfShop(): Promise<DirectoryDestination> {
   return destination;
 }
 
-/** Runs the initial prune, then fails to save because the disk is full. */
+/** The cluster is unreachable, and the disk is full. */
 function runFor(name: string, destination: DirectoryDestination): Promise<unknown> {
   let isSaving = false;
   destination.prepare = () => {
@@ -39,7 +39,7 @@ function runFor(name: string, destination: DirectoryDestination): Promise<unknow
     return Promise.resolve();
   };
   return run({
-    access: { name, endpoints: ['http://127.0.0.1:1'], tls: undefined, kind: 'endpoints' },
+    access: { name, endpoints: [], tls: undefined, kind: 'endpoints' },
     settings: { ...DEFAULT_SETTINGS, url: directory, retention: { count: 2, days: 1 } },
     note: () => {},
     status,
@@ -47,13 +47,11 @@ function runFor(name: string, destination: DirectoryDestination): Promise<unknow
   });
 }
 
-test('a run prunes before it saves, so lowering the retention frees a full destination', async () => {
+test('a run that cannot reach its cluster deletes nothing, and records what is stored', async () => {
   const destination = await fourBackupsOfShop();
   await expect(runFor('shop', destination)).rejects.toThrow('the disk is full');
-  const { backups, orphans } = await loadCatalog(destination);
-  expect(backups.map(({ savedAt }) => savedAt.slice(0, 10))).toEqual(['2026-01-04', '2026-01-03']);
-  expect(orphans).toEqual([]);
-  expect(await status.read()).toMatchObject({ backups: 2, lastVerifiedAt: '2026-01-04T00:00:00Z' });
+  expect((await loadCatalog(destination)).backups).toHaveLength(4);
+  expect(await status.read()).toMatchObject({ backups: 4, lastVerifiedAt: '2026-01-04T00:00:00Z' });
 });
 
 test('another cluster’s backups are neither deleted nor counted', async () => {

@@ -2,17 +2,18 @@
 // the outcome, including failures.
 import { messageOf } from '../base/index.ts';
 import type { ClusterAccess } from '../cluster-access/access.ts';
-import { loadCatalog } from './catalog.ts';
+import { loadCatalog, loadCatalogIfAllowed } from './catalog.ts';
 import { compressedBytesOfCluster } from './compressed-size.ts';
 import { copyDelay } from './copy-backoff.ts';
 import type { Destination } from './destinations/destination.ts';
 import type { SealingKey } from './encryption.ts';
-import { BackupError, isBackupError } from './errors.ts';
-import type { Manifest } from './manifest.ts';
+import { BackupError } from './errors.ts';
+import { acceptNewCluster, identifyCluster } from './identify.ts';
+import { deletable, identityOf, type Identity } from './lineage.ts';
+import { instanceOf, type Manifest } from './manifest.ts';
 import { isOwnedBy, ownedBy, type Owner } from './owner.ts';
 import { prune } from './prune.ts';
 import { Receipt } from './receipt.ts';
-import { acceptNewCluster } from './replaced.ts';
 import { whyNotDelete } from './same-place.ts';
 import { save } from './save.ts';
 import { readKey, type BackupSettings } from './settings.ts';
@@ -77,11 +78,11 @@ async function work(
    * Credentials without delete permission are a common safeguard, so a failed prune does not fail
    * the backup.
    */
-  const makeRoom = async (): Promise<string> => {
+  const makeRoom = async (running: Identity): Promise<string> => {
     try {
       const obstacle = await whyNotDelete(destination, settings);
       if (obstacle !== undefined) throw new BackupError('Refused', obstacle);
-      const { deleted } = await prune(destination, retention, { owner: access });
+      const { deleted } = await prune(destination, retention, { owner: access, running });
       for (const { name } of deleted) note(`deleted ${name}`);
       return '';
     } catch (error) {
@@ -93,6 +94,7 @@ async function work(
   const measureCompressed = () => compressedBytesOfCluster(access);
   const volume = new BackupVolume(destination, {
     owner: access,
+    access,
     settings,
     key,
     note,
@@ -100,8 +102,11 @@ async function work(
   });
   // Also prune before saving, so that lowering the retention frees up a full destination.
   await destination.prepare();
-  await makeRoom();
-  if (!options.isForced) await requireUsefulCopy(options, destination, key);
+  // If the cluster does not respond, nothing shows which backups are its own. `save` reports that.
+  const catalog = await loadCatalogIfAllowed(destination);
+  const running = (await identifyCluster(access, catalog).catch(() => undefined))?.identity;
+  if (running !== undefined) await makeRoom(running);
+  if (!options.isForced) await requireUsefulCopy(options, destination, key, running);
   const marks = {
     ...(prunesWhenFull && { prunesWhenFull }),
     ...(options.isManual && { isManual: true }),
@@ -109,6 +114,7 @@ async function work(
   const receipt = new Receipt();
   const saving = save(access, destination, {
     reason: 'scheduled',
+    accepts,
     settings,
     key,
     note,
@@ -124,8 +130,8 @@ async function work(
     backup = await verify(destination, backup, { key, source: access, receipt });
     note(`verified ${backup.name} in ${backup.verified?.tookMs ?? 0} ms`);
   }
-  if (accepts) await acceptNewCluster(destination, access);
-  const warning = await makeRoom();
+  if (accepts) await acceptNewCluster(destination, access, instanceOf(backup));
+  const warning = await makeRoom(identityOf(backup));
   return { backup, warning: warning || (volume.hasEvicted ? VOLUME_FULL : '') };
 }
 
@@ -137,11 +143,9 @@ async function requireUsefulCopy(
   { access, settings: { verifies, prunesWhenFull } }: RunOptions,
   destination: Destination,
   key: SealingKey | undefined,
+  running: Identity | undefined,
 ): Promise<void> {
-  const catalog = await loadCatalog(destination).catch((error: unknown) => {
-    // Credentials that can only write can still save a backup.
-    if (!isBackupError(error, 'Destination')) throw error;
-  });
+  const catalog = deletable(await loadCatalogIfAllowed(destination), access, running);
   if (catalog === undefined) return;
   // On such a volume, the next copy takes their space.
   const orphans = prunesWhenFull ? [] : catalog.orphans;
@@ -167,7 +171,7 @@ async function tryToRecord(
 ): Promise<void> {
   try {
     const before = await status.read();
-    const found = destination && (await inspect(destination, access, settings).catch(() => {}));
+    const found = destination && (await inspect(destination, access, settings, outcome.saved).catch(() => {}));
     const result = { backups: undefined, ...found, destination: settings.url, ...outcome };
     await status.write(statusAfter(before, result, new Date()));
   } catch (error) {
@@ -175,9 +179,16 @@ async function tryToRecord(
   }
 }
 
-async function inspect(destination: Destination, owner: Owner, settings: BackupSettings) {
+async function inspect(
+  destination: Destination,
+  owner: Owner,
+  settings: BackupSettings,
+  saved: Manifest | undefined,
+) {
+  const catalog = await loadCatalog(destination);
+  const { backups } = (saved && deletable(catalog, owner, identityOf(saved))) ?? catalog;
   return {
-    backups: ownedBy((await loadCatalog(destination)).backups, owner),
+    backups: ownedBy(backups, owner),
     notPrunedBecause: await whyNotDelete(destination, settings),
   };
 }

@@ -6,10 +6,12 @@ import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import { BULK_CHANNEL } from '../client/options.ts';
 import { DigestedStream } from '../platform/index.ts';
 import { renewMarkers } from './bootstrap-markers.ts';
+import { loadCatalogIfAllowed } from './catalog.ts';
 import { compress } from './compression.ts';
 import { isStored, type Destination } from './destinations/destination.ts';
 import { seal, type SealingKey } from './encryption.ts';
 import { BackupError, ImmutableError, isBackupError, unlessImmutable } from './errors.ts';
+import { identify, type Identified } from './identify.ts';
 import {
   dataObject,
   manifestObject,
@@ -19,7 +21,6 @@ import {
 } from './manifest.ts';
 import { readSnapshot, type StoredSnapshot } from './read-backup.ts';
 import type { Receipt } from './receipt.ts';
-import { replacedBackup } from './replaced.ts';
 import { DEFAULT_SETTINGS, type BackupSettings } from './settings.ts';
 import { pinnedSnapshot } from './snapshot-stream.ts';
 import {
@@ -42,6 +43,8 @@ export interface SaveOptions {
   /** `manual`, `scheduled`, `archive`, `imported` or `before-restore`. */
   readonly reason: string;
   readonly restore?: Manifest['restore'];
+  /** Links the cluster to all others that have used its name at the destination. */
+  readonly accepts?: boolean | undefined;
   readonly marks?: Pick<Manifest, 'isRepair' | 'isManual' | 'prunesWhenFull'>;
   /** The default is `DEFAULT_SETTINGS`. */
   readonly settings?: BackupSettings | undefined;
@@ -78,9 +81,12 @@ export async function save(
       `copying ${member.name} (${member.role}, revision ${member.status.header.revision})`,
     );
     try {
-      const replaces = await replacedBackup(client, destination, access);
-      if (replaces)
-        options.note?.(`warning: this cluster lacks the data of the earlier backup ${replaces}`);
+      const catalog = await loadCatalogIfAllowed(destination);
+      const cluster = await identify(client, catalog, access, options.accepts);
+      if (cluster.replaces)
+        options.note?.(
+          `warning: this cluster lacks the data of the earlier backup ${cluster.replaces}, so the backups of the two clusters are kept apart`,
+        );
       await options.reserve?.(member.status.dbSize);
       const other = chooseMember(members, new Set([...failed, member.id]));
       // Waiting for the only source is better than failing.
@@ -89,7 +95,7 @@ export async function save(
       const pinned = await unlessStalled(pinnedSnapshot(client, member), givesUp);
       const stored = await upload(pinned.bytes, destination, how).finally(() => pinned.cancel());
       const copied = { ...stored, content: pinned.content, newestRevision: pinned.newestRevision };
-      return await publish(copied, member, access, destination, { ...options, replaces });
+      return await publish(copied, member, access, destination, { ...options, cluster });
     } catch (error) {
       // The destination has already done its own retries.
       if (isBackupError(error)) throw error;
@@ -190,7 +196,7 @@ async function publish(
   member: SourceMember,
   access: ClusterAccess,
   destination: Destination,
-  { reason, restore, marks, note, replaces }: SaveOptions & { replaces?: string | undefined },
+  { reason, restore, marks, note, cluster }: SaveOptions & { cluster?: Identified },
 ): Promise<Manifest> {
   const failure = await renewMarkers(destination, copied.name);
   if (failure !== undefined) note?.(`cannot renew the bootstrap markers: ${failure.message}`);
@@ -206,7 +212,7 @@ async function publish(
     reason,
     ...marks,
     ...(restore && { restore }),
-    ...(replaces && { replaces }),
+    ...(cluster && lineageFields(cluster)),
     storageVersion: member.status.storageVersion,
     verified: null,
     failed: null,
@@ -216,4 +222,9 @@ async function publish(
     destination.put(manifestObject(manifest.name), Buffer.from(manifestText(manifest))),
   );
   return manifest;
+}
+
+function lineageFields({ identity, replaces, isAuthEnabled }: Identified) {
+  const { clusterId: _, ...lineage } = identity;
+  return { lineage, ...(replaces && { replaces }), isAuthEnabled };
 }

@@ -3,6 +3,7 @@ import { statfs } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sizeText } from '../base/humanize.ts';
 import { codeOf } from '../base/index.ts';
+import type { ClusterAccess } from '../cluster-access/access.ts';
 import { loadCatalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
 import { DirectoryDestination } from './destinations/directory.ts';
@@ -10,6 +11,8 @@ import { serviceOf } from './destinations/urls.ts';
 import type { SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
 import { planEviction, type Eviction, type Shortage, type Shortfall } from './free-space.ts';
+import { identifyCluster } from './identify.ts';
+import { deletable } from './lineage.ts';
 import type { Manifest } from './manifest.ts';
 import { removeBackup } from './manifest-store.ts';
 import { whyNotDelete } from './same-place.ts';
@@ -29,6 +32,8 @@ export const VOLUME_FULL =
   'the backup volume is too small for backup.retention, so the oldest backups are deleted early. Raise backup.destination.volume.size, or lower the retention';
 
 export interface VolumeOptions extends Pick<Shortage, 'owner' | 'restoring'> {
+  /** The cluster that is backed up. An import has none. */
+  readonly access?: ClusterAccess | undefined;
   /** Without `prunesWhenFull`, only unfinished uploads are deleted. */
   readonly settings: BackupSettings;
   readonly key: SealingKey | undefined;
@@ -122,10 +127,12 @@ export class BackupVolume {
   }
 
   private async eviction(neededBytes: number, leftoverBytes: number): Promise<Eviction> {
-    const { owner, restoring, settings } = this.options;
+    const { owner, access, restoring, settings } = this.options;
     if (!settings.prunesWhenFull) return { deleted: [] };
     const { freeBytes } = await this.space();
-    return planEviction(await loadCatalog(this.destination), {
+    const all = await loadCatalog(this.destination);
+    const running = access && (await identifyCluster(access, all)).identity;
+    return planEviction(deletable(all, owner, running) ?? { ...all, backups: [] }, {
       owner,
       restoring,
       verifies: settings.verifies,

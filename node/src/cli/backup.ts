@@ -251,5 +251,9 @@ async function runPrune(settings: BackupSettings, flags: Flags): Promise<void> {
   process.stdout.write(
     `${verb} ${pruned.deleted.length} backups and ${pruned.leftovers} incomplete uploads; ${length} backups are kept\n`,
   );
+  for (const name of pruned.shared)
+    note(
+      `the backups of ${name} are not pruned, because several clusters have used that name. 'binnacle backup run' prunes those of its own cluster`,
+    );
   if (pruned.locked > 0) note(`${pruned.locked} expired backups are kept until their locks expire`);
 }

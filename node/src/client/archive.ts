@@ -3,6 +3,7 @@ import {
   ArchiveReportRequest,
   ArchiveService,
   type ArchiveReportResponse,
+  type OriginResponse,
   type ReadLogRequest,
   type ReadLogResponse,
 } from '../wire/gen/archive.ts';
@@ -60,6 +61,11 @@ export class ArchiveClient {
    */
   async disable(leader: string, options: CallOptions = {}): Promise<void> {
     await this.report(ArchiveReportRequest.create(), { ...options, endpoint: leader });
+  }
+
+  /** @internal */
+  origin(options: CallOptions): Promise<OriginResponse> {
+    return this.#transport.unary(ArchiveService.origin, {}, { ...options, retry: 'repeatable' });
   }
 
   /** @internal */

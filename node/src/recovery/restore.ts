@@ -2,6 +2,7 @@
 // of three targets. Each target shows its plan before it changes anything. docs/design/backup.md
 // describes the steps.
 import {
+  isBackupError,
   isOwnedBy,
   loadArchive,
   ownerText,
@@ -9,6 +10,8 @@ import {
   type Owner,
 } from '../backup/index.ts';
 import { newerUnderOtherName } from '../backup/catalog.ts';
+import { identifyCluster } from '../backup/identify.ts';
+import type { Identity } from '../backup/lineage.ts';
 import { restoreOverCluster } from './in-place/over-cluster.ts';
 import { restoreNewCluster } from './new-cluster/new-cluster.ts';
 import { findRestorePoint, scopeOf, type RestorePoint } from './point-in-time/restore-point.ts';
@@ -21,12 +24,31 @@ export async function restore(request: RestoreRequest, operator: Operator): Prom
   const { source, choice, target, isPlanOnly } = request;
   const catalog = await loadArchive(source.destination, scopeOf(choice));
   operator.onCatalog(catalog);
-  const owned = { ...choice, owner: choice.owner ?? defaultOwner(request, catalog) };
+  const owner = choice.owner ?? defaultOwner(request, catalog);
+  const owned = { ...choice, owner, running: await runningCluster(request, catalog, owner) };
   const point = await selectPoint({ ...request, choice: owned }, catalog);
   const selected = { source, catalog, point, isPlanOnly, operator };
   if (target.kind === 'new-cluster') return restoreNewCluster(selected, target);
   if (target.kind === 'prefix') return restorePrefix(selected, target, owned);
   return restoreOverCluster(selected, target);
+}
+
+/** Undefined if the operator has named what to restore, or the target has no data to compare. */
+async function runningCluster(
+  { choice, target }: RestoreRequest,
+  catalog: ArchiveCatalog,
+  owner: Owner | undefined,
+): Promise<Identity | undefined> {
+  if (target.kind === 'new-cluster' || owner === undefined) return undefined;
+  if ((choice.name ?? choice.timeline ?? choice.owner) !== undefined) return undefined;
+  if (target.kind === 'in-place' && (target.isUndo || target.requiresEmpty)) return undefined;
+  const access = { ...target.access, name: owner.name };
+  const cluster = await identifyCluster(access, catalog).catch((error: unknown): undefined => {
+    // Pods whose volumes are all empty wait for a restore without serving.
+    const mayBeLost = target.kind === 'in-place' && access.kind === 'kubernetes';
+    if (!mayBeLost || !isBackupError(error, 'Source')) throw error;
+  });
+  return cluster?.isEmpty === false ? cluster.identity : undefined;
 }
 
 async function selectPoint(

@@ -88,7 +88,7 @@ export const STATES = {
   ...REPORTED,
   'cluster-replaced': critical(
     'lacks data that was backed up under its name, and probably started empty',
-    'restore that data with `binnacle restore --in-place` and --name or --timeline. If the new cluster is intended, run `binnacle backup accept`',
+    'restore that data with `binnacle restore --in-place` and --name or --timeline. If the new cluster is intended, run `binnacle backup accept`. If both clusters exist, give each its own name',
   ),
   'no-leader': critical(
     'has no leader although the cluster has one, so it serves only serializable reads',

@@ -117,7 +117,7 @@ describe.for(available(DIRECTORY, S3, AZURE, GCS))('$name', (store) => {
       throw failure;
     }
     await expect(destination.write('object', content())).rejects.toBe(failure);
-    expect(await destination.sweep()).toBe(0);
+    expect(await destination.sweep(async () => Date.now())).toBe(0);
     expect(await namesIn(destination)).toEqual(['object']);
     expect(await text(destination.get('object'))).toBe('previous');
   });

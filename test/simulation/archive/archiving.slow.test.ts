@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { loadArchive } from '../../../node/src/backup/archive/catalog.ts';
 import { latestTimeline } from '../../../node/src/backup/archive/history.ts';
-import { acceptNewCluster } from '../../../node/src/backup/replaced.ts';
+import { acceptNewCluster } from '../../../node/src/backup/identify.ts';
 import { coverageOf, prune } from '../../../node/src/backup/index.ts';
 import { present, utf8FromText } from '../../../node/src/base/index.ts';
 import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';

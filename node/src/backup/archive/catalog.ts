@@ -1,7 +1,7 @@
 // Loads the timelines at a destination. A large archive is listed only as far as the caller needs
 // it.
 import { messageOf } from '../../base/index.ts';
-import { catalogOf, isAccepted, listBackupObjects, type Catalog } from '../catalog.ts';
+import { catalogOf, listBackupObjects, type Catalog } from '../catalog.ts';
 import { objectsBetween, type Destination, type Listing } from '../destinations/destination.ts';
 import { isBackupError } from '../errors.ts';
 import { compareTimelines } from './history.ts';
@@ -93,7 +93,7 @@ export async function loadArchive(
   for (const record of records.toReversed()) {
     const timeline = await loader.load(record, pauses);
     timelines.unshift(
-      isAccepted(objects, record.id) ? { ...timeline, isAccepted: true } : timeline,
+      catalog.accepted?.has(record.id) ? { ...timeline, isAccepted: true } : timeline,
     );
   }
   return { ...catalog, unreadable, timelines, brokenTimelines };

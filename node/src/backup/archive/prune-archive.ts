@@ -3,6 +3,7 @@
 import { objectsBetween, type Destination } from '../destinations/destination.ts';
 import { dateMsOf } from '../dates.ts';
 import { unlessImmutable } from '../errors.ts';
+import { Lineages, identityOf } from '../lineage.ts';
 import { objectsOf } from '../manifest.ts';
 import { removeBackup } from '../manifest-store.ts';
 import { isOwnedBy } from '../owner.ts';
@@ -38,10 +39,19 @@ export async function pruneArchive(
   tail: Point,
 ): Promise<boolean> {
   const { destination, settings, clock, note } = context;
-  const catalog = await loadArchive(destination);
-  const timelines = ownTimelines(catalog, context);
-  const current = timelines.find((timeline) => timeline.id === id);
-  if (current === undefined || baseFor(current, tail.index) === undefined) return false;
+  const all = await loadArchive(destination);
+  const current = ownTimelines(all, context).find((timeline) => timeline.id === id);
+  const base = current && baseFor(current, tail.index);
+  if (current === undefined || base === undefined) return false;
+  const lineages = new Lineages(all, context.owner, identityOf(base));
+  const catalog = lineages.narrowed(all, lineages.lineageOf(lineages.running!));
+  // Without a base backup, only its ID shows whose timeline it is.
+  const timelines = ownTimelines(catalog, context).filter(
+    ({ bases, cluster }) =>
+      bases.length > 0 ||
+      lineages.unrelatedTo(lineages.running!).length === 0 ||
+      cluster.id === current.cluster.id,
+  );
   const { backups, storedAtMs } = catalog;
   const nowMs = clock.wallMs();
   let count = 0;
@@ -65,7 +75,7 @@ export async function pruneArchive(
       await removeBackup(destination, backup);
   }
   await removeAll(destination, abandonedIn(catalog, cutoffMs));
-  await destination.sweep();
+  await destination.sweep(() => Promise.resolve(agreedMs));
   return true;
 }
 

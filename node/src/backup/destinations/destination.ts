@@ -61,8 +61,12 @@ export interface Destination {
   read(name: string, from: number): AsyncIterable<Uint8Array>;
   /** Succeeds if the object does not exist. */
   remove(name: string): Promise<void>;
-  /** Deletes incomplete uploads that are old enough to be abandoned, and returns their number. */
-  sweep(): Promise<number>;
+  /**
+   * Deletes incomplete uploads that are old enough to be abandoned, and returns their number.
+   * @param agreedMs the time that the destination's clock has certainly reached. It is called only
+   * for an upload that is old by this machine's clock
+   */
+  sweep(agreedMs: () => Promise<number>): Promise<number>;
   close(): void;
 }
 

@@ -76,7 +76,8 @@ test("sweep removes interrupted uploads, but not other programs' files", async (
   }
   writeFileSync(join(directory, `${ours}-2.part`), '');
   expect(await destination.openListing()('', Infinity)).toEqual([]);
-  expect(await destination.sweep()).toBe(1);
+  expect(await destination.sweep(async () => twoHoursAgo * 1000)).toBe(0);
+  expect(await destination.sweep(async () => Date.now())).toBe(1);
   expect(readdirSync(directory).sort()).toEqual([`${ours}-2.part`, ...old.slice(1)].sort());
 });
 
@@ -94,7 +95,7 @@ test('a missing directory is distinguished from an empty one', async () => {
 test('sweep ignores an upload that finishes after the directory was read', async () => {
   // Its name is listed, and stat does not find it.
   symlinkSync('gone', join(directory, '20261121T071825Z-7f3a01.snapshot-1.part'));
-  expect(await new DirectoryDestination(directory).sweep()).toBe(0);
+  expect(await new DirectoryDestination(directory).sweep(async () => Date.now())).toBe(0);
 });
 
 test.each([

@@ -80,9 +80,11 @@ export class DirectoryDestination implements Destination {
     return this.attempt('remove from', () => rm(join(this.directory, name), { force: true }), name);
   }
 
-  async sweep(): Promise<number> {
-    const limitMs = Date.now() - ABANDONED_AGE_MS;
-    const old = (await this.partialUploads()).filter(({ modifiedAtMs }) => modifiedAtMs <= limitMs);
+  async sweep(agreedMs: () => Promise<number>): Promise<number> {
+    const parts = await this.partialUploads();
+    const oldAt = (nowMs: number) =>
+      parts.filter(({ modifiedAtMs }) => modifiedAtMs <= nowMs - ABANDONED_AGE_MS);
+    const old = oldAt(Date.now()).length > 0 ? oldAt(await agreedMs()) : [];
     for (const { name } of old) await this.remove(name);
     return old.length;
   }

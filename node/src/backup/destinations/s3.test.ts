@@ -134,7 +134,8 @@ test('only backup uploads are aborted, on every page of the listing', async () =
     const page = pages[searchParams.get('key-marker') === 'shop/2' ? 1 : 0];
     response.end(`<ListMultipartUploadsResult>${page}</ListMultipartUploadsResult>`);
   };
-  expect(await open().sweep()).toBe(1);
+  expect(await open().sweep(async () => 0)).toBe(0);
+  expect(await open().sweep(async () => Date.now())).toBe(1);
   expect(aborted).toEqual([`/backups/${ours}`]);
 });
 

@@ -158,7 +158,7 @@ export class S3Destination implements Destination {
     });
   }
 
-  sweep(): Promise<number> {
+  sweep(agreedMs: () => Promise<number>): Promise<number> {
     return this.attempt('list', async () => {
       const limit = Date.now() - UPLOAD_AGE_MS;
       const { bucket: Bucket } = this.place;
@@ -174,6 +174,7 @@ export class S3Destination implements Destination {
           // Other programs may upload to the same bucket.
           if (!Key.startsWith(prefix) || backupOf(Key.slice(prefix.length)) === undefined) continue;
           if (Initiated === undefined || Initiated.getTime() > limit) continue;
+          if (Initiated.getTime() > (await agreedMs()) - UPLOAD_AGE_MS) continue;
           if (await this.abort(Key, UploadId)) swept++;
         }
         const { NextKeyMarker: KeyMarker, NextUploadIdMarker: UploadIdMarker } = page;

@@ -8,6 +8,7 @@ import {
   readSnapshot,
   withTemporaryMember,
 } from '../../backup/index.ts';
+import { selectable } from '../../backup/lineage.ts';
 import { exportLines } from '../../client/export.ts';
 import { openClient } from '../../cluster-access/access.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
@@ -34,11 +35,11 @@ export async function runExport(given: string, flags: Flags): Promise<void> {
   const key = await readKey(settings);
   if (flags.text('time') !== '') checkZone(flags, 'time', false);
   using destination = await openWatched(settings.url);
-  const backup = choose(
-    await loadCatalog(destination),
-    { ...choiceOf(flags, 'at-revision'), owner: settings.owner },
-    destination.label,
-  );
+  const { label } = destination;
+  const catalog = await loadCatalog(destination);
+  const choice = { ...choiceOf(flags, 'at-revision'), owner: settings.owner };
+  const own = choice.name === undefined ? selectable(catalog, choice, label) : catalog;
+  const backup = choose(own, choice, label);
   const snapshot = readSnapshot(destination, backup, key);
   await withTemporaryMember(snapshot, ({ client, endpoint }) =>
     writeLines(exportLines(client, { ...options, endpoint }), output),

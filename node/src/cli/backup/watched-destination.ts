@@ -33,7 +33,7 @@ export async function openWatched(url: string, outageMs = 0): Promise<Destinatio
         fromBytes: from,
       }),
     remove: (name) => destination.remove(name),
-    sweep: () => destination.sweep(),
+    sweep: (agreedMs) => destination.sweep(agreedMs),
     close: () => destination.close(),
     [Symbol.dispose]: () => destination.close(),
   };

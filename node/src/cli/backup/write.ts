@@ -31,16 +31,16 @@ export async function runSave(given: string, flags: Flags): Promise<void> {
   using destination = await openWatched(settings.url);
   const file = flags.text('snapshot-file');
   const options = { key, settings, note };
-  const volumeFor = (measureCompressed: VolumeOptions['measureCompressed']) =>
-    new BackupVolume(destination, { ...options, owner: kit ?? access, measureCompressed });
+  const volumeFor = (more: Pick<VolumeOptions, 'access' | 'measureCompressed'>) =>
+    new BackupVolume(destination, { ...options, owner: kit ?? access, ...more });
   const copyCluster = (): Promise<Manifest> => {
-    const volume = volumeFor(() => compressedBytesOfCluster(access));
+    const volume = volumeFor({ access, measureCompressed: () => compressedBytesOfCluster(access) });
     const reserve = (databaseBytes: number) => volume.reserve(databaseBytes);
     return volume.explaining(save(access, destination, { ...options, reason: 'manual', reserve }));
   };
   const importFrom = async (path: string): Promise<Manifest> => {
     // Standard input can be read only once, so it needs space for its uncompressed size.
-    const volume = volumeFor(path === '-' ? undefined : () => compressedBytesOf(contentOf(path)));
+    const volume = volumeFor({ measureCompressed: path === '-' ? undefined : () => compressedBytesOf(contentOf(path)) });
     await volume.reserve(path === '-' ? flags.number('snapshot-bytes') : statSync(path).size);
     const snapshot = requirePlain(contentOf(path));
     return volume.explaining(importSnapshot(snapshot, access, destination, options));

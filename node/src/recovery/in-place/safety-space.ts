@@ -21,6 +21,7 @@ export async function planSafetySpace(
   const prunesWhenFull = kit?.backup ? settings.prunesWhenFull : last?.prunesWhenFull === true;
   const volume = new BackupVolume(destination, {
     owner: access,
+    access,
     settings: { ...settings, prunesWhenFull },
     restoring: point.backup.name,
     key,

@@ -2,10 +2,13 @@
 import type { Point } from '../../backup/archive/names.ts';
 import type { Timeline } from '../../backup/archive/timeline.ts';
 import type { Choice } from '../../backup/catalog.ts';
+import type { Identity } from '../../backup/lineage.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 
 export interface PointChoice extends Choice {
   readonly timeline?: string | undefined;
+  /** The cluster that is restored, unless it is new or empty. Only its lineage is selected. */
+  readonly running?: Identity | undefined;
 }
 
 export interface LogTarget {

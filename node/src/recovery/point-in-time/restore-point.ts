@@ -6,6 +6,7 @@ import { baseFor, withKeys, type Timeline } from '../../backup/archive/timeline.
 import { choose } from '../../backup/catalog.ts';
 import { keyIdsOf } from '../../backup/encryption.ts';
 import { isBackupError } from '../../backup/errors.ts';
+import { selectable } from '../../backup/lineage.ts';
 import { isSelectedByTime } from './find-time.ts';
 import type { PointChoice, RestorePoint } from './point.ts';
 import { Search, plainPoint } from './search.ts';
@@ -26,7 +27,9 @@ export async function findRestorePoint(
   catalog: ArchiveCatalog,
   choice: PointChoice,
 ): Promise<RestorePoint> {
-  const point = await findReadablePoint(source, catalog, choice);
+  const isNamed = choice.name !== undefined || choice.timeline !== undefined;
+  const own = isNamed ? catalog : selectable(catalog, choice, source.destination.label);
+  const point = await findReadablePoint(source, own, choice);
   const { log } = point;
   if (log === undefined || log.revision !== undefined) return point;
   const isTimeAmbiguous = !(await isSelectedByTime(source, log.timeline, log.end));

@@ -70,24 +70,9 @@ export class Search {
   }
 
   async run(): Promise<RestorePoint> {
-    const { time, revision, timeline } = this.choice;
-    const point = await (time !== undefined
-      ? this.atTime(time.getTime())
-      : revision === undefined
-        ? this.latest()
-        : this.atRevision(revision));
-    const { name, replaces } = point.backup;
-    if (replaces === undefined) return point;
-    const problem = `backup ${name} belongs to a new cluster that did not start from the data of backup ${replaces}`;
-    if (time !== undefined || timeline !== undefined)
-      return { ...point, warnings: [...point.warnings, problem] };
-    const earlier = this.catalog.backups.find((one) => one.name === replaces);
-    // As with timelines, a cluster that was never written to is not a candidate.
-    if (point.revision <= 1 && revision === undefined && earlier?.verified)
-      return plainPoint(earlier, [
-        `the newer backup ${name} is of an empty cluster, and is not used`,
-      ]);
-    throw new BackupError('Refused', `cannot choose a backup: ${problem}. Select one with --name`);
+    const { time, revision } = this.choice;
+    if (time !== undefined) return this.atTime(time.getTime());
+    return revision === undefined ? this.latest() : this.atRevision(revision);
   }
 
   private latest(): RestorePoint {

@@ -2,6 +2,7 @@
 // at a time.
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import { choose, loadArchive, type ArchiveSource } from '../../backup/index.ts';
+import { selectable } from '../../backup/lineage.ts';
 import { latin1FromBytes } from '../../base/index.ts';
 import { replayLog, withBackupOpen } from '../point-in-time/replay-log.ts';
 import {
@@ -50,7 +51,8 @@ async function pointAt(
     if (!isBackupError(error, 'NotFound')) throw error;
   };
   const inBackup = async () => {
-    const { name } = choose(catalog, choice, source.destination.label);
+    const { label } = source.destination;
+    const { name } = choose(selectable(catalog, choice, label), choice, label);
     return findRestorePoint(source, catalog, { name });
   };
   return (

@@ -28,6 +28,7 @@ const READ_METHODS: ReadonlySet<string> = new Set([
   '/grpc.health.v1.Health/Check',
   '/grpc.health.v1.Health/List',
   '/binnacle.Usage/Report',
+  '/binnacle.Archive/Origin',
   '/binnacle.Archive/ReadLog',
   '/binnacle.Archive/Status',
   '/binnacle.Migration/Status',

@@ -3,6 +3,7 @@ import { headerOf, unary, type Registration } from '../../api/index.ts';
 import { GrpcStatus, StatusError } from '../../base/index.ts';
 import { ArchiveService, ArchiveStatusResponse } from '../../wire/gen/archive.ts';
 import type { Member } from '../member/member.ts';
+import { formerMembers } from '../restore/former-members.ts';
 import type { Archiving } from './archiving.ts';
 
 const MAX_READ_BYTES = 4 * 1024 ** 2;
@@ -39,6 +40,14 @@ export function archiveService(member: Member, archiving: Archiving): Registrati
       if (status === undefined) return ArchiveStatusResponse.create({ header });
       const silentMs = Math.floor(member.world.clock.wallMs() - status.reportedMs);
       return { ...status, header, sinceReportMs: Math.max(0, silentMs) };
+    }),
+    unary(ArchiveService.origin, async (_request, call) => {
+      await access.requireLogin(call);
+      return {
+        header: headerOf(member),
+        formerMembers: formerMembers(state.backend.bucket('meta')),
+        isAuthEnabled: state.auth.isEnabled,
+      };
     }),
   ];
 }

@@ -8,6 +8,7 @@ import { ConfState, HardState, Snapshot, type Entry } from '../../wire/gen/raft.
 import type { plannedCluster } from '../data-dir/bootstrap-plan.ts';
 import type { DataPaths } from '../../server-flags/index.ts';
 import { bootstrapEntry } from '../member/member-change.ts';
+import { addFormerMembers } from './former-members.ts';
 
 export interface RestoreWorld {
   readonly world: World;
@@ -60,6 +61,8 @@ async function writeDatabase(
   bumpRevision: number,
 ): Promise<{ readonly revision: number; readonly v2Store: Uint8Array }> {
   const backend = await Backend.open(world, paths.database, { logger });
+  const former = keysOf(backend.bucket('members')).map((id) => Buffer.from(id).toString());
+  addFormerMembers(backend.bucket('meta'), former);
   for (const name of ['members', 'members_removed']) clear(backend.bucket(name));
   const revision = newestRevision(backend.bucket('key')) + bumpRevision;
   if (bumpRevision > 0) markCompacted(backend, revision);
@@ -73,12 +76,16 @@ async function writeDatabase(
   return { revision, v2Store: membership.toV2Store() };
 }
 
-function clear(bucket: Bucket): void {
+function keysOf(bucket: Bucket): Uint8Array[] {
   const keys: Uint8Array[] = [];
   bucket.forEach(EMPTY_BYTES, undefined, (key) => {
     keys.push(key.slice());
   });
-  for (const key of keys) bucket.delete(key);
+  return keys;
+}
+
+function clear(bucket: Bucket): void {
+  for (const key of keysOf(bucket)) bucket.delete(key);
 }
 
 /**

@@ -5,7 +5,8 @@ import type { PageStore } from './page-store.ts';
 import { bucketsOf } from './scan.ts';
 import { forEachInSlices } from './slices.ts';
 
-const META_IGNORED = ['term', 'consistent_index', 'storageVersion'].map(utf8FromText);
+/** The last one is missing on a member that etcdutl has restored. */
+const META_IGNORED = ['term', 'consistent_index', 'storageVersion', 'binnacleFormerMembers'].map(utf8FromText);
 
 /** etcd's schema.DefaultIgnores: keys that may differ between consistent members. */
 const isIgnored = (bucket: string, key: Uint8Array): boolean =>

@@ -427,6 +427,75 @@ export const ArchiveStatusResponse: Codec<ArchiveStatusResponse> = {
   },
 };
 
+export interface OriginRequest {
+}
+
+export const OriginRequest: Codec<OriginRequest> = {
+  ...ArchiveStatusRequest,
+  name: 'binnacle.OriginRequest',
+};
+
+export interface OriginResponse {
+  header: ResponseHeader | undefined;
+  formerMembers: string[];
+  isAuthEnabled: boolean;
+}
+
+export const OriginResponse: Codec<OriginResponse> = {
+  name: 'binnacle.OriginResponse',
+  create(init) {
+    const m: OriginResponse = { header: undefined, formerMembers: [], isAuthEnabled: false };
+    return init === undefined ? m : Object.assign(m, init);
+  },
+  sizeOf(m) {
+    let n = 0;
+    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
+    for (const v of m.formerMembers) n += 1 + stringSize(v);
+    if (m.isAuthEnabled !== false) n += 1 + 1;
+    return n;
+  },
+  write(m, w) {
+    if (m.header !== undefined) {
+      w.varint(10);
+      w.varint(ResponseHeader.sizeOf(m.header));
+      ResponseHeader.write(m.header, w);
+    }
+    for (const v of m.formerMembers) {
+      w.varint(18);
+      w.string(v);
+    }
+    if (m.isAuthEnabled !== false) {
+      w.varint(24);
+      w.bool(m.isAuthEnabled);
+    }
+  },
+  read(r, end) {
+    let header_: ResponseHeader | undefined = undefined;
+    const formerMembers_: string[] = [];
+    let isAuthEnabled_: boolean = false;
+    while (r.position < end) {
+      const tag = r.tag();
+      switch (tag) {
+        case 10: {
+          const last = r.end();
+          header_ = ResponseHeader.read(r, last, header_);
+          break;
+        }
+        case 18:
+          formerMembers_.push(r.string());
+          break;
+        case 24:
+          isAuthEnabled_ = r.bool();
+          break;
+        default:
+          r.skip(tag);
+      }
+    }
+    if (r.position !== end) r.fail('field runs past its message');
+    return { header: header_, formerMembers: formerMembers_, isAuthEnabled: isAuthEnabled_ };
+  },
+};
+
 export const ArchiveService = {
   readLog: {
     path: '/binnacle.Archive/ReadLog',
@@ -446,5 +515,11 @@ export const ArchiveService = {
     request: ArchiveStatusRequest,
     response: ArchiveStatusResponse,
   } satisfies Method<ArchiveStatusRequest, ArchiveStatusResponse>,
+  origin: {
+    path: '/binnacle.Archive/Origin',
+    kind: 'unary',
+    request: OriginRequest,
+    response: OriginResponse,
+  } satisfies Method<OriginRequest, OriginResponse>,
 };
 
