@@ -46,7 +46,9 @@ async function site(...backups: Manifest[]) {
 const [A, B] = [identityOf(backup(0, 'a')), identityOf(backup(0, 'b'))];
 
 test('unrelated clusters select and prune only their own backups', async () => {
-  const { selected, keptBy } = await site(...['a', 'b', 'a', 'b', 'a'].map((id, i) => backup(i, id)));
+  const { selected, keptBy } = await site(
+    ...['a', 'b', 'a', 'b', 'a'].map((id, i) => backup(i, id)),
+  );
   expect([await selected(A), await selected(B)]).toEqual([4, 3]);
   await expect(selected(B, new Date(dateOf(0)))).rejects.toThrow('no usable backup');
   await expect(selected()).rejects.toThrow(/2 unrelated clusters.*--name=.*--name=/);

@@ -171,7 +171,8 @@ async function tryToRecord(
 ): Promise<void> {
   try {
     const before = await status.read();
-    const found = destination && (await inspect(destination, access, settings, outcome.saved).catch(() => {}));
+    const found =
+      destination && (await inspect(destination, access, settings, outcome.saved).catch(() => {}));
     const result = { backups: undefined, ...found, destination: settings.url, ...outcome };
     await status.write(statusAfter(before, result, new Date()));
   } catch (error) {

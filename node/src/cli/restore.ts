@@ -76,6 +76,10 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
   boolFlag('if-empty', 'On Kubernetes, restore in place only if the cluster has no data.'),
   boolFlag('no-safety-backup', 'Do not back up the current state before restoring.'),
   boolFlag(
+    'disable-auth',
+    'Disable authentication if it was disabled at the restored point. By default, it stays enabled.',
+  ),
+  boolFlag(
     'allow-absent',
     'Restore even if some members are unreachable. On Kubernetes, they rejoin when they return.',
   ),

@@ -19,6 +19,10 @@ export const RESTORE_OPTIONS: readonly FlagSpec[] = [
     'Restore without the members that are down; they rejoin when they return.',
   ),
   boolFlag('no-safety-backup', 'Do not back up the current state before a restore.'),
+  boolFlag(
+    'disable-auth',
+    'Disable authentication if it was disabled at the restored point. By default, it stays enabled.',
+  ),
   boolFlag('allow-unverified', 'Also consider backups that were never verified.'),
   SECONDARY,
   textFlag('from', '', 'Restore from this directory or bucket URL instead of backup.destination.'),

@@ -50,6 +50,8 @@ export async function bootstrapCluster(
       command: [SERVER],
       flags: [
         ...(await sourceFlags(paths, config, notices)),
+        // With declared clients, `restoreAccess` enables authentication.
+        ...(hasClients(config) ? ['--disable-auth'] : []),
         // With one member, --data-dir is that member's own directory.
         `--data-dir=${members.length === 1 ? join(staging, members[0]?.name ?? '') : staging}`,
         `--initial-cluster=${members.map((each) => `${each.name}=${peerUrl(state, each)}`).join()}`,
@@ -86,6 +88,7 @@ async function restoreAccess(
   const { accessEditor } = await import('../recovery/access/restored-access.ts');
   if (hasClients(config)) ensurePasswords(paths, state);
   const edit = accessEditor({
+    keepsAuth: false,
     hasClients: hasClients(config),
     ledger: readClientState(paths.root).ledger,
     isOwnBackup: false,

@@ -1,5 +1,6 @@
 // What a restore is given, and how it reaches the person who runs it.
 import type { ArchiveCatalog, ArchiveSource, BackupSettings, Owner } from '../backup/index.ts';
+import type { Login } from '../client/index.ts';
 import type { ClusterAccess } from '../cluster-access/access.ts';
 import type { SelectedKit } from '../kubernetes/index.ts';
 import type { LostCluster } from './in-place/lost-cluster.ts';
@@ -35,6 +36,8 @@ export interface InPlaceTarget {
   /** For the safety backup. */
   readonly settings: BackupSettings;
   readonly allowsAbsent: boolean;
+  /** Lets the restore disable authentication, if it was disabled at the point. */
+  readonly disablesAuth: boolean;
   /** Fails unless all volumes are empty. */
   readonly requiresEmpty: boolean;
 }
@@ -43,6 +46,9 @@ export interface NewClusterTarget extends NewCluster {
   readonly kind: 'new-cluster';
   /** The operator chose `revisionBump`, so it is not raised to pass the archived revisions. */
   readonly isBumpExact: boolean;
+  readonly disablesAuth: boolean;
+  /** Becomes a login of the new cluster if the restore keeps authentication enabled. */
+  readonly login: Login | undefined;
 }
 
 export interface PrefixTarget {

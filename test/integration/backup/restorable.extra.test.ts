@@ -158,7 +158,7 @@ test(
       plan(`--revision=${revision}`),
       binnacle('backup', 'list', directory, '--ranges'),
     ]);
-    expect(byTime.stdout).toMatch(/warning +no timestamps were written/);
+    expect(byTime.stderr).toMatch(/uncertain, because no timestamps were written.*--revision/);
     expect(byRevision.stdout).toMatch(/1 key.*authentication is enabled/s);
     expect(list.stdout).toContain('GAP: its writes have no timestamps');
   },

@@ -192,6 +192,7 @@ export class Installation {
           takesSafetyBackup: false,
           settings: { ...DEFAULT_SETTINGS, url: destination.label },
           allowsAbsent: false,
+          disablesAuth: false,
           requiresEmpty: false,
         },
       },

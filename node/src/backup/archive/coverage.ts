@@ -1,6 +1,6 @@
 // Summaries of a destination for `backup list`.
 import type { ArchiveCatalog } from './catalog.ts';
-import { ORDINARY_SKEW_MS } from './clock-jumps.ts';
+import { pointBefore, stepBackMs } from './clock-jumps.ts';
 import { historiesOf } from './history.ts';
 import type { Point } from './names.ts';
 import type { TimelineReason } from './base-link.ts';
@@ -102,11 +102,7 @@ function withoutPauses({ timeline, from, to, firstRevision }: RecoverableRange):
 /** The steps back of the leader's clock that a listing shows, one warning for each timeline. */
 export function clockWarnings(timelines: readonly Timeline[]): string[] {
   return timelines.flatMap(({ id, segments }) => {
-    const affected = segments.filter(({ first, last, minTimeMs, maxTimeMs }, i) => {
-      const before = segments[i - 1]?.last;
-      const firstMs = before?.id === first.id ? before.timeMs : minTimeMs;
-      return Math.max(firstMs - minTimeMs, maxTimeMs - last.timeMs) > ORDINARY_SKEW_MS;
-    });
+    const affected = segments.filter((one, i) => stepBackMs(one, pointBefore(segments, i)) > 0);
     if (affected.length === 0) return [];
     const revisions = `${affected[0]!.first.revision} and ${affected.at(-1)!.last.revision}`;
     return `the leader's clock went back between revisions ${revisions} of timeline ${id}, so times near them are uncertain. Revisions are not affected`;

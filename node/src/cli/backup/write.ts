@@ -40,7 +40,9 @@ export async function runSave(given: string, flags: Flags): Promise<void> {
   };
   const importFrom = async (path: string): Promise<Manifest> => {
     // Standard input can be read only once, so it needs space for its uncompressed size.
-    const volume = volumeFor({ measureCompressed: path === '-' ? undefined : () => compressedBytesOf(contentOf(path)) });
+    const volume = volumeFor({
+      measureCompressed: path === '-' ? undefined : () => compressedBytesOf(contentOf(path)),
+    });
     await volume.reserve(path === '-' ? flags.number('snapshot-bytes') : statSync(path).size);
     const snapshot = requirePlain(contentOf(path));
     return volume.explaining(importSnapshot(snapshot, access, destination, options));

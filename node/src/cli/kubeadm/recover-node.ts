@@ -11,7 +11,7 @@ import { readStates } from '../../client/member-pages.ts';
 import { soleCommand } from '../../terminal/program.ts';
 import { RESTORE_FLAGS } from '../restore.ts';
 
-const PASSED = ['from', 'name', 'time', 'revision', 'timeline', 'allow-unverified'];
+const PASSED = ['from', 'name', 'time', 'revision', 'timeline', 'allow-unverified', 'disable-auth'];
 const TIMEOUT_MS = 5_000;
 
 export const RECOVER_NODE = soleCommand({
@@ -38,9 +38,12 @@ async function run(_: readonly string[], flags: Flags): Promise<void> {
       "kubeadm's etcd certificates were not found: run this as root on a control plane node",
     );
   const given = PASSED.filter((name) => flags.isGiven(name));
+  const login = await loginOf(flags);
+  // Other users can read a command line.
+  const user = login.user && { ETCDCTL_USER: login.user, ETCDCTL_PASSWORD: login.password };
   const outcome = await recoverNode({
     member,
-    login: await loginOf(flags),
+    login,
     isForced: flags.bool('force'),
     requiresRestore: given.length > 0,
     statesOf: (url) => readStates(url, member.client, TIMEOUT_MS),
@@ -50,7 +53,7 @@ async function run(_: readonly string[], flags: Flags): Promise<void> {
       await runRestore({
         command: [process.execPath, ...process.execArgv, process.argv[1] ?? ''],
         flags: [`--data-dir=${dataDir}`, ...given.map((name) => `--${name}=${flags.text(name)}`)],
-        environment: process.env,
+        environment: { ...process.env, ...user },
         onLine(line) {
           if (!line.includes(dataDir) && !line.startsWith('Error: ')) note(line);
         },

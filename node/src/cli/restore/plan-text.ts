@@ -67,7 +67,7 @@ export function newClusterPlanText(
   ];
   return tableText(`Restore into ${directory}`, [
     ...pointRows(subject),
-    ...(subject.state === undefined ? [] : stateRows(subject)),
+    ...((subject.state ?? subject.auth) === undefined ? [] : stateRows(subject)),
     ['lost', notArchivedText(subject)],
     ...(isOneOfSeveral ? [others] : []),
   ]);

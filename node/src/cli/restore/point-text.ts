@@ -104,6 +104,16 @@ function authRows(then: AuthSummary | undefined, now: AuthSummary | undefined): 
       ['users', namesText(then.users, now?.users)],
     ];
   }
+  if (then.isKeptEnabled === true) {
+    return [
+      [
+        'auth',
+        'authentication stays enabled, although it was disabled at that point. The login of this restore keeps working; other users and roles are those of that point',
+      ],
+      ['users', namesText(then.users, now?.users)],
+      ['roles', namesText(then.roles, now?.roles)],
+    ];
+  }
   if (
     then.users.length + then.roles.length + (now?.users.length ?? 0) + (now?.roles.length ?? 0) ===
     0

@@ -15,6 +15,7 @@ import { accessOf, tlsPaths } from '../backup/cluster.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
+import { loginOf } from '../../terminal/login.ts';
 
 type Target = RestoreRequest['target'];
 
@@ -54,7 +55,14 @@ export function modeOf(flags: Flags): Target['kind'] {
     throw new UsageError('--bump-revision must not be negative');
   const { prefixes, namespaces } = selectionOf(flags);
   if (prefixes.length + namespaces.length > 0) {
-    const others = ['data-dir', ...NEW_CLUSTER_FLAGS, 'bump-revision', 'if-empty', 'compression'];
+    const others = [
+      'data-dir',
+      ...NEW_CLUSTER_FLAGS,
+      'bump-revision',
+      'if-empty',
+      'compression',
+      'disable-auth',
+    ];
     rejectFlags(flags, others, 'when selected keys are restored into the running cluster');
     policyOf(flags);
     return 'prefix';
@@ -96,9 +104,15 @@ export async function targetOf(
   settings: BackupSettings,
 ): Promise<Target> {
   const revisionBump = flags.number('bump-revision');
+  const disablesAuth = flags.bool('disable-auth');
   if (kind === 'new-cluster') {
+    // Most such restores need no login, so this does not prompt for a password.
+    const hasPassword = flags.text('user').includes(':') || flags.text('password') !== '';
+    const login = hasPassword ? await loginOf(flags) : undefined;
     return {
       kind,
+      disablesAuth,
+      login,
       initialCluster: flags.text('initial-cluster'),
       token: flags.text('initial-cluster-token'),
       dataDirs: dataDirsOf(flags),
@@ -126,6 +140,7 @@ export async function targetOf(
     revisionBump,
     takesSafetyBackup: !flags.bool('no-safety-backup'),
     settings,
+    disablesAuth,
     allowsAbsent: flags.bool('allow-absent'),
     requiresEmpty: flags.bool('if-empty'),
   };

@@ -20,7 +20,15 @@ import { Permission } from '../../wire/gen/auth.ts';
 import type { AuthSummary } from '../point-in-time/restored-state.ts';
 import { keysOf, type CurrentAccess } from './current-access.ts';
 
-export interface TargetAccess {
+interface Logins {
+  readonly login: Login | undefined;
+  /** The user that the tools' certificate logs in, with mutual TLS. */
+  readonly certificateUser: string | undefined;
+}
+
+export interface TargetAccess extends Logins {
+  /** Authentication stays enabled, even if it was disabled at the restored point. */
+  readonly keepsAuth: boolean;
   /** Undefined if the cluster is lost or has no quorum. */
   readonly current?: CurrentAccess | undefined;
   readonly hasClients: boolean;
@@ -28,9 +36,6 @@ export interface TargetAccess {
   readonly ledger: Ledger | undefined;
   /** Another cluster's generated passwords must not work in this one. */
   readonly isOwnBackup: boolean;
-  readonly login: Login | undefined;
-  /** The user that the tools' certificate logs in, with mutual TLS. */
-  readonly certificateUser: string | undefined;
 }
 
 /**
@@ -45,12 +50,27 @@ export function accessEditor(target: TargetAccess): (database: string) => Promis
       const records = new AuthRecords(backend);
       const isManaged = hasDeclaredClients(records, target);
       edit(records, target, salt, isManaged);
-      const { isEnabled, revision, users, roles } = records;
-      return { isEnabled, revision, users: users.names(), roles: roles.names(), isManaged };
+      const isKeptEnabled = target.keepsAuth && !records.isEnabled;
+      if (isKeptEnabled) keepEnabled(records, target, salt);
+      const { isEnabled, revision } = records;
+      const [users, roles] = [records.users.names(), records.roles.names()];
+      return { isEnabled, revision, users, roles, isManaged, isKeptEnabled };
     } finally {
       await backend.close();
     }
   };
+}
+
+/** The current passwords cannot be read, so only the login of the restore itself is carried over. */
+function keepEnabled(records: AuthRecords, target: TargetAccess, salt: string): void {
+  if ((target.login?.user ?? target.certificateUser) === undefined)
+    throw new Error(
+      'nothing was restored: authentication was disabled at that point and enabled later, so the restore would let every client in. Add --user root:PASSWORD to keep it enabled with that password, or --disable-auth',
+    );
+  admitLogins(records, target, salt, false);
+  records.isEnabled = true;
+  // Invalidates signed tokens.
+  records.revision = Math.max(records.revision, target.current?.revision ?? 0) + 1;
 }
 
 function hasDeclaredClients(
@@ -113,7 +133,7 @@ function admitTools(
   { login, certificateUser }: TargetAccess,
   salt: string,
 ): void {
-  const { user, password = '' } = login ?? {};
+  const { user } = login ?? {};
   if ((user ?? certificateUser) === undefined)
     throw new Error(
       'nothing was restored: declared clients require authentication, and nobody could log in afterwards. Declare a client, which generates a login, or restore with --user root:PASSWORD to set that password',
@@ -123,6 +143,17 @@ function admitTools(
   const isReset = user !== ROOT && managed.has(managedKey('user', ROOT));
   if (isReset) managed.add(managedKey('password', ROOT));
   else managed.delete(managedKey('password', ROOT));
+  admitLogins(records, { login, certificateUser }, salt, isReset);
+}
+
+/** @param isReset removes the password of root */
+function admitLogins(
+  records: AuthRecords,
+  { login, certificateUser }: Logins,
+  salt: string,
+  isReset: boolean,
+): void {
+  const { user, password = '' } = login ?? {};
   for (const name of new Set([ROOT, certificateUser ?? ROOT, user ?? ROOT])) {
     const before = records.users.get(name);
     const kept = name === ROOT && isReset ? undefined : before?.password;

@@ -10,6 +10,7 @@ import {
   requireNoRevocation,
   type CurrentAccess,
 } from '../access/current-access.ts';
+import { isAuthEnabled, wasAuthEnabledSince } from '../access/keep-auth.ts';
 import { accessEditor } from '../access/restored-access.ts';
 import { withSnapshotFile, type BuiltSnapshot } from '../point-in-time/restored-state.ts';
 import type { InPlaceTarget, Outcome, Plan, Restore } from '../request.ts';
@@ -61,6 +62,9 @@ export async function restoreOverCluster(
     );
     const warned = { ...point, warnings: [...point.warnings, ...space.warnings] };
     const current = lost === undefined ? await currentAccessOf(access) : undefined;
+    const keepsAuth =
+      !target.disablesAuth &&
+      (lost ? wasAuthEnabledSince(restore.catalog, point) : await isAuthEnabled(access));
     const cluster = {
       ...target,
       record,
@@ -69,6 +73,7 @@ export async function restoreOverCluster(
       empty: rescue && lost && { rescue, lost },
     };
     const editAccess = accessEditor({
+      keepsAuth,
       current,
       hasClients: kit?.clients !== undefined,
       ledger: access.stateDir === undefined ? undefined : readClientState(access.stateDir).ledger,
@@ -105,7 +110,14 @@ async function planAndRestore(
       key: source.key,
       settings: cluster.settings,
       snapshot,
-      checkCurrent: () => requireNoRevocation(access, cluster.current),
+      async checkCurrent() {
+        await requireNoRevocation(access, cluster.current);
+        const mayOpen = !built.auth.isEnabled && !cluster.disablesAuth && empty === undefined;
+        if (mayOpen && (await isAuthEnabled(access)))
+          throw new Error(
+            'authentication was enabled after the restore was planned. Run the restore again',
+          );
+      },
       space: cluster.space,
       isSafe: empty === undefined && cluster.takesSafetyBackup,
       record: record && ((restored) => record.write(restored, point.backup.name)),

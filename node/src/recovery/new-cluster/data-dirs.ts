@@ -11,7 +11,11 @@ import type { ArchiveSource } from '../../backup/archive/ranges.ts';
 import { ifMissing } from '../../base/index.ts';
 import { pathsOf, tool } from '../offline/world.ts';
 import type { RestorePoint } from '../point-in-time/restore-point.ts';
-import { buildDatabase, type RestoredState } from '../point-in-time/restored-state.ts';
+import {
+  buildDatabase,
+  type AuthSummary,
+  type RestoredState,
+} from '../point-in-time/restored-state.ts';
 
 export interface NewCluster {
   /** NAME=URL,… */
@@ -30,6 +34,7 @@ export async function restoreNew(
   source: ArchiveSource,
   point: RestorePoint,
   target: NewCluster,
+  editAccess?: (database: string) => Promise<AuthSummary>,
 ): Promise<{ revision: number; state: RestoredState | undefined }> {
   const { world, logger } = tool();
   const { members, made } = await checkNewCluster(target);
@@ -41,6 +46,8 @@ export async function restoreNew(
       await world.disk.makeDirectory(paths.snapDir);
       if (placed === undefined) {
         state = await buildDatabase(source, point, paths.database);
+        const auth = await editAccess?.(paths.database);
+        if (state && auth) state = { ...state, auth };
         placed = paths.database;
       } else await copyFile(placed, paths.database);
     }

@@ -1,9 +1,19 @@
 // A restore into the data directories of a new cluster. It overwrites nothing, so it needs no
 // confirmation.
 import { highestRevision } from '../../backup/index.ts';
-import { rehearse } from '../point-in-time/restored-state.ts';
+import { wasAuthEnabledSince } from '../access/keep-auth.ts';
+import { accessEditor } from '../access/restored-access.ts';
+import { rehearse, withSnapshotFile } from '../point-in-time/restored-state.ts';
 import type { NewClusterTarget, Outcome, Restore } from '../request.ts';
 import { checkNewCluster, restoreNew } from './data-dirs.ts';
+
+/** No deployment tool is known to manage the new cluster. */
+const UNMANAGED = {
+  hasClients: false,
+  ledger: undefined,
+  isOwnBackup: true,
+  certificateUser: undefined,
+};
 
 export async function restoreNewCluster(
   restore: Restore,
@@ -14,13 +24,20 @@ export async function restoreNewCluster(
   const cluster = { ...target, revisionBump: bump };
   const hasArchive = catalog.timelines.length > 0;
   const plan = { kind: 'new-cluster', point, bump, hasArchive } as const;
+  const editAccess =
+    !target.disablesAuth && wasAuthEnabledSince(catalog, point)
+      ? accessEditor({ ...UNMANAGED, keepsAuth: true, login: target.login })
+      : undefined;
   if (restore.isPlanOnly) {
     await checkNewCluster(cluster);
-    operator.showPlan({ ...plan, state: await rehearse(source, point) });
+    const { state, auth } = editAccess
+      ? await withSnapshotFile(source, point, editAccess, (built) => Promise.resolve(built))
+      : { state: await rehearse(source, point), auth: undefined };
+    operator.showPlan({ ...plan, state, auth });
     return { kind: 'planned' };
   }
   operator.showPlan(plan);
-  const { revision, state } = await restoreNew(source, point, cluster);
+  const { revision, state } = await restoreNew(source, point, cluster, editAccess);
   return { kind: 'new-cluster', point, state, revision, dataDirs: target.dataDirs };
 }
 

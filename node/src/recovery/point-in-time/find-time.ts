@@ -1,77 +1,85 @@
-// Finds the timestamp entry for a wall-clock time. The times are those of successive leaders, so
-// they can jump both ways. docs/design/clocks.md has the rules.
+// Finds the timestamp entry for a wall-clock time: the last one before the leader's clock passed
+// that time. Once that clock has gone back, it counts only where the destination's clock confirms
+// it. Every doubt is an error. docs/design/clocks.md has the rule.
 import {
-  LONGEST_DOUBT_MS,
-  excursionText,
+  ORDINARY_SKEW_MS,
   goesBack,
-  isDuring,
-  isLong,
-  isNear,
-  jumpText,
-  jumpsAmong,
-  type ClockJumps,
-  type Step,
+  pointBefore,
+  stepBackMs,
 } from '../../backup/archive/clock-jumps.ts';
-import { historyOf } from '../../backup/archive/history.ts';
-import type { Interval } from '../../backup/archive/pauses.ts';
+import { followsDirectly, historyOf } from '../../backup/archive/history.ts';
 import type { Point } from '../../backup/archive/names.ts';
-import type { Timeline } from '../../backup/archive/timeline.ts';
-import { BackupError, isBackupError } from '../../backup/errors.ts';
+import { Intervals, LONGEST_IDLE_MS, type Interval } from '../../backup/archive/pauses.ts';
 import {
   recoverableRanges,
   timeText,
   type ArchiveSource,
   type RecoverableRange,
 } from '../../backup/archive/ranges.ts';
-import { surveyClock, type SurveyedStep } from './clock-survey.ts';
+import { readEntries } from '../../backup/archive/reader.ts';
+import type { Segment, Timeline } from '../../backup/archive/timeline.ts';
+import { BackupError, isBackupError } from '../../backup/errors.ts';
 
-const ADVICE = "Select the point with --revision; 'binnacle backup changes' lists revisions";
+/** An upload that is this much later than earlier ones may be of a clock that fell behind unseen. */
+const SUSPECT_LAG_MS = 60_000;
+const MAX_OFFERS = 3;
 
-/** A place in the log where the clock passed the requested time. */
-interface Match extends Step {
+export interface TimeMatch {
   readonly range: RecoverableRange;
-  /** Undefined at the end of the range, where `next` equals `point`. */
-  readonly interval: Interval | undefined;
+  /** The last timestamp at or before the time. */
+  readonly point: Point;
 }
 
-export interface TimeSearch {
-  /** The last timestamp at or before the time; undefined if no range covers the time. */
-  readonly found: { readonly range: RecoverableRange; readonly point: Point } | undefined;
-  /** Why the time is uncertain, also if it was not found. */
-  readonly warnings: string[];
+interface Match extends TimeMatch {
+  readonly segment: Segment;
+  /** Undefined at the end of the range. */
+  readonly interval?: Interval;
 }
 
-/** @throws BackupError Refused if the time is ambiguous; Damaged, NotFound, Key, Destination */
+/**
+ * Undefined if no range covers the time.
+ * @param ending the range that may end before the time, because nothing was written since
+ * @throws BackupError Refused if the time is uncertain; Damaged, NotFound, Key, Destination
+ */
 export async function findTime(
   source: ArchiveSource,
   timelines: readonly Timeline[],
-  ranges: readonly RecoverableRange[],
   timeMs: number,
-): Promise<TimeSearch> {
-  const steps = await surveyClock(source, { timelines, timesMs: [timeMs], required: ranges });
-  const jumps = jumpsAmong(steps);
-  const all = ranges.flatMap((range) => matchesIn(range, steps, timelines, timeMs));
-  // A time that the clock really showed is preferred to one that it may have jumped over.
-  const shown = all.filter((one) => !isLong(one));
-  const unreversed = all.filter((one) => !jumps.excursions.some((e) => isDuring(e, one.position)));
-  const matches = [shown, unreversed, all].find(({ length }) => length > 0) ?? [];
-  const match = onlyMatch(withoutSkew(matches, steps, timeMs), timelines, timeMs);
-  if (match === undefined) {
-    const near = jumps.lasting.filter((jump) => isNear(jump, timeMs));
-    return { found: undefined, warnings: uncertainty(timeMs, near.map(jumpText)) };
-  }
-  const skipping = skippingJump(match, steps, jumps, timeMs);
-  if (skipping !== undefined) {
+  ending?: RecoverableRange,
+): Promise<TimeMatch | undefined> {
+  const ranges = recoverableRanges(timelines);
+  const matches: Match[] = [];
+  for (const range of ranges) matches.push(...(await matchesIn(source, range, timeMs)));
+  if (matches.length === 0 && ending !== undefined)
+    matches.push({ range: ending, point: ending.to, segment: ending.segments.at(-1)! });
+  const histories = new Set(matches.map(({ range }) => historyOf(timelines, range.timeline)[0]));
+  if (histories.size > 1) {
     throw new BackupError(
       'Refused',
-      `cannot locate ${timeText(timeMs)} in timeline ${match.range.timeline.id}: the time is uncertain, because ${skipping}. ${ADVICE}`,
+      `${timeText(timeMs)} is in ${histories.size} timelines: ${matches.map(matchText).join(', ')}. Select one with --timeline`,
     );
   }
-  const warnings = [
-    ...silenceWarnings(match, timeMs),
-    ...uncertainty(timeMs, doubtsAbout(match, jumps, timeMs)),
-  ];
-  return { found: match, warnings };
+  let doubt: string | undefined;
+  // Two archivers that start together archive the same log in two timelines.
+  for (const match of matches.toSorted((a, b) => orderOf(b, timelines) - orderOf(a, timelines))) {
+    const distrust = await clockDoubt(source, timelines, match);
+    const reason = distrust ?? intervalDoubt(match, timeMs);
+    if (reason === undefined) return match;
+    doubt ??= reason;
+    // The clock was right here, so the time is at no other match.
+    if (distrust === undefined) break;
+  }
+  // A clock that jumped over the time, or is still behind it, never showed it.
+  doubt ??= timelines.flatMap((one) => namedSteps(one, timelines).map(stepText)).at(-1);
+  if (doubt === undefined) return undefined;
+  const offers = matches.slice(0, MAX_OFFERS).map(matchText).join(', or ');
+  const byClock = offers
+    ? `By the leader's clock, it is at ${offers}`
+    : "By the leader's clock, the archive does not cover it";
+  throw new BackupError(
+    'Refused',
+    `cannot restore ${timeText(timeMs)}: the time is uncertain, because ${doubt}. ${byClock}. Select the point with --revision; 'binnacle backup changes' lists revisions`,
+  );
 }
 
 /**
@@ -84,140 +92,133 @@ export async function isSelectedByTime(
   point: Point,
 ): Promise<boolean> {
   try {
-    const { found } = await findTime(
-      source,
-      [timeline],
-      recoverableRanges([timeline]),
-      point.timeMs,
-    );
-    return found?.point.index === point.index;
+    return (await findTime(source, [timeline], point.timeMs))?.point.index === point.index;
   } catch (error) {
     if (!isBackupError(error)) throw error;
     return error.code !== 'Refused';
   }
 }
 
-function matchesIn(
-  range: RecoverableRange,
-  steps: readonly SurveyedStep[],
-  timelines: readonly Timeline[],
-  timeMs: number,
-): Match[] {
-  const { timeline, from, to } = range;
-  const matches = steps
-    .filter((step) => step.timeline === timeline && step.interval !== undefined)
-    .filter(({ point, next }) => point.index >= from.index && next.index <= to.index)
-    .filter(({ point, next }) => point.timeMs <= timeMs && timeMs < next.timeMs)
-    .map((step) => ({ ...step, range }));
-  if (to.timeMs !== timeMs) return matches;
-  const earlier = timelines.slice(0, timelines.indexOf(timeline));
-  const before = steps.findLastIndex((step) =>
-    step.timeline === timeline ? step.next.index <= to.index : earlier.includes(step.timeline),
-  );
-  return [...matches, { range, point: to, next: to, position: before + 0.5, interval: undefined }];
+const orderOf = ({ range }: Match, timelines: readonly Timeline[]): number =>
+  timelines.indexOf(range.timeline);
+
+function matchText({ range, point, interval }: Match): string {
+  const next = interval?.next.revision ?? point.revision;
+  const revisions =
+    next > point.revision ? `revisions ${point.revision} to ${next}` : `revision ${point.revision}`;
+  return `${revisions} of timeline ${range.timeline.id}`;
 }
 
-/**
- * Ordinary skew repeats a time too. Its first occurrence has no write from after that time, but the
- * exact time of a timestamp, as in a plan, selects that timestamp.
- */
-function withoutSkew(matches: readonly Match[], steps: readonly Step[], timeMs: number): Match[] {
-  const jumps = steps.filter(goesBack);
-  const groups = Map.groupBy(matches, ({ range, position }) => {
-    const jumpsBefore = jumps.filter((jump) => jump.position < position).length;
-    return `${range.timeline.id} ${jumpsBefore}`;
-  });
-  return [...groups.values()].map(
-    (group) => group.findLast(({ point }) => point.timeMs === timeMs) ?? group[0]!,
-  );
-}
-
-/** @throws BackupError Refused if the matches have different data */
-function onlyMatch(
-  matches: readonly Match[],
-  timelines: readonly Timeline[],
-  timeMs: number,
-): Match | undefined {
-  const listed = matches
-    .map(({ range, point }) => `revision ${point.revision} of timeline ${range.timeline.id}`)
-    .join(', ');
-  const histories = new Set(matches.map(({ range }) => historyOf(timelines, range.timeline)[0]));
-  if (histories.size > 1) {
-    throw new BackupError(
-      'Refused',
-      `${timeText(timeMs)} is in ${histories.size} timelines: ${listed}. Select one with --timeline`,
-    );
+/** Each place where the clock passed the time, in the order of the log. */
+async function matchesIn(source: ArchiveSource, range: RecoverableRange, timeMs: number) {
+  const { timeline, from, to, segments } = range;
+  const matches: Match[] = [];
+  for (const [i, segment] of segments.entries()) {
+    const minMs = Math.min(segment.minTimeMs, pointBefore(segments, i)?.timeMs ?? Infinity);
+    if (timeMs < minMs || timeMs >= segment.maxTimeMs) continue;
+    for (const interval of await intervalsIn(source, timeline, segment)) {
+      const { point, next } = interval;
+      const isInRange = point.index >= from.index && next.index <= to.index;
+      if (isInRange && point.timeMs <= timeMs && timeMs < next.timeMs)
+        matches.push({ range, point, segment, interval });
+    }
   }
-  const last = matches.at(-1);
-  // Two archivers that start together archive the same log in two timelines.
-  const isSame = ({ point }: Match): boolean => point.revision === last?.point.revision;
-  if (matches.every(isSame)) return matches.find(({ range }) => range === last?.range);
-  throw new BackupError(
-    'Refused',
-    `${timeText(timeMs)} is uncertain: it occurs ${matches.length} times in the archive, because the leader's clock went back: ${listed}. ${ADVICE}`,
-  );
+  if (to.timeMs === timeMs) matches.push({ range, point: to, segment: segments.at(-1)! });
+  return matches;
 }
 
-/** Describes the jump if the clock never showed the time, and only passed it in that jump. */
-function skippingJump(
-  match: Match,
-  steps: readonly Step[],
-  { excursions }: ClockJumps,
-  timeMs: number,
-): string | undefined {
-  const { point, next, position } = match;
-  if (point.timeMs === timeMs) return undefined;
-  const excursion = excursions.find(
-    ({ start, end }) => start.position === position || end.position === position,
-  );
-  if (excursion !== undefined) return excursionText(excursion);
-  // A clock that was slow catches up in this step, or one that was fast gets ahead in it.
-  const back = steps
-    .filter(goesBack)
-    .find((jump) =>
-      jump.position < position
-        ? point.timeMs < jump.point.timeMs && jump.point.timeMs <= timeMs
-        : timeMs < jump.next.timeMs && jump.next.timeMs < next.timeMs,
-    );
-  if (back === undefined || back.point.revision === point.revision) return undefined;
-  const [start, end] = back.position < position ? [back, match] : [match, back];
-  return excursionText({ start, end });
+async function intervalsIn(
+  { destination, key }: ArchiveSource,
+  timeline: Timeline,
+  { first, last }: Segment,
+): Promise<Interval[]> {
+  const reader = new Intervals();
+  const intervals: Interval[] = [];
+  for await (const batch of readEntries(destination, timeline, first.index, last.index, key))
+    intervals.push(...reader.add(batch));
+  return intervals;
 }
 
-function doubtsAbout(
-  { position }: Match,
-  { excursions, lasting }: ClockJumps,
-  timeMs: number,
-): string[] {
-  // A clock that was a year ahead must not make the whole next year uncertain.
-  const isLongAfter = (jump: Step): boolean =>
-    jump.position < position && timeMs - jump.next.timeMs > LONGEST_DOUBT_MS;
-  return [
-    ...excursions.filter((one) => isDuring(one, position)).map(excursionText),
-    ...lasting.filter((jump) => isNear(jump, timeMs) && !isLongAfter(jump)).map(jumpText),
-  ];
-}
-
-const MAX_REASONS = 3;
-
-function uncertainty(timeMs: number, reasons: readonly string[]): string[] {
-  if (reasons.length === 0) return [];
-  const listed = reasons.slice(0, MAX_REASONS).join(', and ');
-  return [`${timeText(timeMs)} is uncertain, because ${listed}. ${ADVICE}`];
-}
-
-function silenceWarnings(match: Match, timeMs: number): string[] {
-  const { point, next, interval } = match;
-  if (interval === undefined || timeMs === point.timeMs) return [];
-  const silence = `no timestamps were written from ${timeText(point.timeMs)} to ${timeText(next.timeMs)}`;
-  if (interval.isUntimed) {
-    const cause = interval.isUnexplained
-      ? " The time is uncertain: the leader's clock may have jumped."
-      : '';
-    return [
-      `${silence}, so the changes in between are not restored, even those before the requested time.${cause} Select one of revisions ${point.revision} to ${next.revision} with --revision`,
-    ];
+/** The timestamps around the time do not show which writes precede it. */
+function intervalDoubt({ range, point, segment, interval }: Match, timeMs: number) {
+  if (timeMs === point.timeMs) return undefined;
+  if (interval === undefined) {
+    return goesBack(segment.modifiedAtMs, timeMs)
+      ? "the archive ends before it by the leader's clock, and after it by the destination's"
+      : undefined;
   }
-  const reason = `${silence}, at revision ${point.revision}: the leader was suspended, or its clock jumped`;
-  return uncertainty(timeMs, interval.isUnexplained && !match.isProvenJump ? [reason] : []);
+  const { next, isUntimed, isUnexplained, wasOff } = interval;
+  const { segments } = range.timeline;
+  const uploadedMs = segments[segments.indexOf(segment) - 1]?.modifiedAtMs ?? -Infinity;
+  const isSkipped =
+    next.timeMs - point.timeMs > segment.modifiedAtMs - uploadedMs + LONGEST_IDLE_MS;
+  return isUntimed || isUnexplained || (isSkipped && !wasOff)
+    ? `no timestamps were written from ${timeText(point.timeMs)} to ${timeText(next.timeMs)}`
+    : undefined;
+}
+
+/** How long after its last timestamp a segment was uploaded. It is more if the clock is behind. */
+const lagMsOf = ({ modifiedAtMs, last }: Segment): number => modifiedAtMs - last.timeMs;
+
+const stepText = ({ first, last }: Segment): string =>
+  `the leader's clock went back between revisions ${first.revision} and ${last.revision}`;
+
+function namedSteps(timeline: Timeline, all: readonly Timeline[]): Segment[] {
+  const { segments } = timeline;
+  const earlier = all.find((one) => followsDirectly(timeline, one));
+  return segments.filter((one, i) => stepBackMs(one, segments[i - 1]?.last ?? earlier?.end) > 0);
+}
+
+/** Why the leader's clock cannot be trusted at the match. */
+async function clockDoubt(
+  source: ArchiveSource,
+  timelines: readonly Timeline[],
+  { range: { timeline }, segment }: Match,
+): Promise<string | undefined> {
+  const related = timelines.filter((one) => one === timeline || precedes(one, timeline, timelines));
+  const segments = related.flatMap((one) => one.segments);
+  const at = segments.indexOf(segment);
+  const steps = new Set(related.flatMap((one) => namedSteps(one, timelines)));
+  // A name can hide a step. It is looked for next to the match, and where uploads became later.
+  let laterLagMs = Infinity;
+  for (let i = Math.min(at + 1, segments.length - 1); i >= 0; i--) {
+    const one = segments[i]!;
+    if (i <= at) laterLagMs = Math.min(laterLagMs, lagMsOf(one));
+    const isSuspect = i >= at - 1 || (i > 0 && goesBack(laterLagMs, lagMsOf(segments[i - 1]!)));
+    const owner = related.find(({ id }) => id === one.timeline)!;
+    if (isSuspect && !steps.has(one) && (await hidesStep(source, owner, one))) steps.add(one);
+  }
+  const stepAt = segments.findLastIndex((one, i) => i <= at && steps.has(one));
+  const [step = segments[stepAt]] = stepAt < 0 ? steps : [];
+  const earlierLagMs = segments
+    .slice(Math.max(stepAt, 0), at)
+    .reduce((least, one) => Math.min(least, lagMsOf(one)), Infinity);
+  if (lagMsOf(segment) - Math.max(earlierLagMs, 0) > SUSPECT_LAG_MS)
+    return `the log around it was uploaded late, or the leader's clock had fallen behind`;
+  if (step === undefined) return undefined;
+  const isShared = segments.some(
+    (one, i) =>
+      i > 0 && steps.has(one) && goesBack(segments[i - 1]!.modifiedAtMs, one.modifiedAtMs),
+  );
+  // Without a step back, a clock that was not behind earlier, and is not ahead later, is right.
+  const isConfirmed =
+    !isShared && earlierLagMs <= ORDINARY_SKEW_MS && lagMsOf(segment) >= -ORDINARY_SKEW_MS;
+  return isConfirmed ? undefined : stepText(step);
+}
+
+/** Whether `later` continues `earlier`, directly or through other timelines. */
+function precedes(earlier: Timeline, later: Timeline, all: readonly Timeline[]): boolean {
+  const previous = all.slice(0, all.indexOf(later)).find((one) => followsDirectly(later, one));
+  return previous !== undefined && (previous === earlier || precedes(earlier, previous, all));
+}
+
+/** A segment that cannot be read fails the restore only if the replay needs it. */
+async function hidesStep(source: ArchiveSource, timeline: Timeline, segment: Segment) {
+  try {
+    const intervals = await intervalsIn(source, timeline, segment);
+    return intervals.some(({ point, next }) => goesBack(point.timeMs, next.timeMs));
+  } catch (error) {
+    if (!isBackupError(error) || error.code === 'Destination') throw error;
+    return false;
+  }
 }

@@ -8,7 +8,6 @@ import { highestRevision } from '../../backup/archive/ranges.ts';
 import { rehearse } from './restored-state.ts';
 
 const HOUR = 3600;
-const YEAR = 365 * 24 * HOUR;
 const FIRST_TIMELINE = '0001-00000000';
 const SECOND_TIMELINE = '0002-00000000';
 
@@ -106,16 +105,16 @@ test('a revision is its last state, and one at the end of the archive is selecte
   });
 });
 
-test('a time in a pause warns if something was written in it', async () => {
+test('a time in a pause is an error if something was written in it', async () => {
   const cluster = await archived(11);
   cluster.timestamp(12, 0);
   await cluster.upload(20);
   cluster.timestamp(21, 0);
   await writeAt(cluster, 30);
   expect((await pointIn(destination, { time: at(15) })).warnings).toEqual([]);
-  expect((await pointIn(destination, { time: at(25) })).warnings).toEqual([
-    expect.stringMatching(/no timestamps were written from .*21.000Z to .*30.000Z/),
-  ]);
+  await expect(pointIn(destination, { time: at(25) })).rejects.toThrow(
+    /no timestamps were written from .*21.000Z to .*30.000Z.*revisions 2 to 3/,
+  );
 });
 
 describe('a copy that archived alongside production', () => {
@@ -168,8 +167,10 @@ describe('times that the archive cannot restore', () => {
   });
 
   test('an idle cluster is covered by its timestamps, but the time after a dead archiver is not', async () => {
+    let storedSeconds = 11;
+    destination = new MemoryDestination(() => at(storedSeconds).getTime());
     const cluster = await archived(11);
-    await cluster.upload(311);
+    await cluster.upload((storedSeconds = 311));
     expect((await pointIn(destination, { time: at(200) })).warnings).toEqual([]);
     expect((await pointIn(destination, { time: at(320) })).warnings).toEqual([
       expect.stringContaining('ends 9s before the requested time'),
@@ -186,19 +187,6 @@ describe('times that the archive cannot restore', () => {
     await expect(pointIn(destination, { revision: 2 })).rejects.toThrow('in 2 timelines');
     expect(await valueAt(12, SECOND_TIMELINE)).toBe('10.5');
     await expect(valueAt(12, '0009-00000000')).rejects.toThrow('there is no timeline');
-  });
-
-  test('twice in one timeline, after a clock went back', async () => {
-    await archived(11, 15, 12, 16, 17);
-    await expect(valueAt(13)).rejects.toThrow(/clock went back: revision 2 .*revision 4 /);
-    expect(await valueAt(16.5)).toBe('16');
-  });
-
-  test('while a leader was a year ahead; later times are unaffected', async () => {
-    await archived(11, YEAR + 12, YEAR + 13, 14, 15);
-    await expect(valueAt(12.5)).rejects.toThrow("the leader's clock jumped");
-    expect(await valueAt(14.5)).toBe('14');
-    expect(await latestValue()).toBe('15');
   });
 });
 

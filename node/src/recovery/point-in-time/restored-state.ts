@@ -18,6 +18,8 @@ export interface AuthSummary {
   readonly roles: readonly string[];
   /** The access of declared clients was not rolled back. */
   readonly isManaged?: boolean;
+  /** Authentication was disabled at the point, and the restore has enabled it. */
+  readonly isKeptEnabled?: boolean;
 }
 
 export interface RestoredState {

@@ -107,25 +107,36 @@ export class Search {
 
   private async atTime(timeMs: number): Promise<RestorePoint> {
     if (this.ranges.length === 0) return this.withoutLog();
-    const { found, warnings } = await findTime(this.source, this.timelines, this.ranges, timeMs);
-    if (found !== undefined) {
-      this.rejectConcurrentAt(timeMs, found.range.timeline);
-      return this.pointAt(found.range, found.point, warnings);
+    const ending = this.endingBefore(timeMs);
+    const found = await findTime(this.source, this.timelines, timeMs, ending);
+    if (found === undefined) {
+      this.rejectBroken();
+      const before = this.ranges.filter(({ to }) => to.timeMs < timeMs).length;
+      throw this.notCovered(timeText(timeMs), before);
+    }
+    const { range, point } = found;
+    if (range !== ending) {
+      this.rejectConcurrentAt(timeMs, range.timeline);
+      return this.pointAt(range, point, []);
     }
     this.rejectBroken();
+    return this.pointAt(range, point, [
+      `the archive ends ${durationText(timeMs - point.timeMs)} before the requested time; any writes in between are not in it`,
+    ]);
+  }
+
+  /** The latest range, if it ends so shortly before the time that the cluster may just be idle. */
+  private endingBefore(timeMs: number): RecoverableRange | undefined {
     const isNear = ({ to }: RecoverableRange): boolean =>
       timeMs > to.timeMs && timeMs - to.timeMs <= LONGEST_IDLE_MS;
-    const latest = this.ranges.some(isNear) ? latestTimeline(this.timelines) : undefined;
+    const isOver = ({ to }: RecoverableRange): boolean => to.timeMs < timeMs;
+    if (!this.ranges.some(isNear) || !this.ranges.every(isOver)) return undefined;
+    const latest = latestTimeline(this.timelines);
     const last = this.ranges.findLast(({ timeline }) => timeline === latest);
     const isEnd = this.timelines.every(
       (one) => one.end.timeMs < timeMs || (latest !== undefined && followsDirectly(latest, one)),
     );
-    if (last !== undefined && isEnd && isNear(last) && last.to.index === latest?.end.index) {
-      const warning = `the archive ends ${durationText(timeMs - last.to.timeMs)} before the requested time; any writes in between are not in it`;
-      return this.pointAt(last, last.to, [warning, ...warnings]);
-    }
-    const before = this.ranges.filter(({ to }) => to.timeMs < timeMs).length;
-    throw this.notCovered(timeText(timeMs), before, warnings);
+    return last && isEnd && isNear(last) && last.to.index === latest?.end.index ? last : undefined;
   }
 
   private async atRevision(revision: number): Promise<RestorePoint> {
@@ -249,7 +260,7 @@ export class Search {
   }
 
   /** @param before how many ranges end before the point */
-  private notCovered(what: string, before: number, warnings: readonly string[] = []): BackupError {
+  private notCovered(what: string, before: number): BackupError {
     const { ranges } = this;
     const where =
       before === 0
@@ -264,7 +275,7 @@ export class Search {
       : '';
     return new BackupError(
       'NotFound',
-      `cannot restore ${what}: it is ${where}. Choose a point from ${nearby.join(' or from ')}${[alternative, ...warnings].join('. ')}`,
+      `cannot restore ${what}: it is ${where}. Choose a point from ${nearby.join(' or from ')}${alternative}`,
     );
   }
 }

@@ -12,7 +12,7 @@ import { listChanges } from './changes.ts';
 const HOUR = 3600;
 const YEAR = 365 * 24 * HOUR;
 const [FIRST, SECOND, THIRD] = ['0001-00000000', '0002-00000000', '0003-00000000'];
-const UNCERTAIN = /uncertain.*clock.*--revision/;
+const UNCERTAIN = /^error: .*uncertain.*clock.*--revision/;
 
 /** The destination's clock. */
 let storedSeconds = 0;
@@ -24,14 +24,21 @@ async function stopAll(): Promise<void> {
 }
 afterEach(stopAll);
 
+/** A true time, and by how much the leader's clock is wrong then. */
+type Moment = number | readonly [seconds: number, errorSeconds: number];
+
+const wrongBy = (error: number, ...times: number[]): Moment[] => times.map((one) => [one, error]);
+
 /** Writes revision 2 at the first time, revision 3 at the second, and so on. */
-async function archived(times: number[], perSegment = 1, start = 0): Promise<ArchivedCluster> {
+async function archived(times: Moment[], perSegment = 1, start = 0): Promise<ArchivedCluster> {
   storedSeconds = 0;
   destination = new MemoryDestination(() => at(storedSeconds).getTime());
   const cluster = await ArchivedCluster.start(destination);
   clusters.push(cluster);
   await cluster.archive(start);
-  for (const [i, seconds] of times.entries()) {
+  for (const [i, moment] of times.entries()) {
+    const [actual, error] = typeof moment === 'number' ? [moment, 0] : moment;
+    const seconds = (storedSeconds = actual) + error;
     cluster.put('k', String(seconds));
     if ((i + 1) % perSegment === 0 || i === times.length - 1) await cluster.upload(seconds);
     else cluster.timestamp(seconds);
@@ -51,38 +58,38 @@ describe.each([1, 100])('with %i timestamps in a segment', (perSegment) => {
   test.each([-YEAR, -HOUR, -60, -5, 5, 60, HOUR, YEAR])(
     'a time during which the clock was wrong by %i s is uncertain',
     async (error) => {
-      await archived([10, 20, 21 + error, 24 + error, 28 + error, 30, 31], perSegment);
+      await archived([10, 20, ...wrongBy(error, 21, 24, 28), 30, 31], perSegment);
       for (const seconds of [22, 26]) expect(await outcomeAt(seconds)).toMatch(UNCERTAIN);
     },
   );
 
-  test.each([-YEAR, -HOUR, HOUR, YEAR])(
-    'a brief error of %i s does not affect the times before and after it',
+  test.each([-HOUR, HOUR])('an error of %i s that lasts for hours is found', async (error) => {
+    const wrong = Array.from({ length: 120 }, (_, i) => 300 * (i + 1));
+    const later = Array.from({ length: 115 }, (_, i) => 36_500 + 300 * i);
+    await archived([10, ...wrongBy(error, ...wrong), 36_100, 36_200, ...later], perSegment);
+    expect(await outcomeAt(18_100)).toMatch(UNCERTAIN);
+    expect(await outcomeAt(70_500)).toBe(238);
+  });
+
+  test.each([-5, -120])(
+    'a clock that stays wrong by %i s is never trusted again',
     async (error) => {
-      await archived([10, 20, 21 + error, 22 + error, 30, 31], perSegment);
-      expect([await outcomeAt(15), await outcomeAt(30.5)]).toEqual([2, 6]);
-      expect(await outcomeAt(25)).toMatch(/^error: .*revision 3.*revision 6/);
+      const times = Array.from({ length: 600 }, (_, i) => 2 * (i + 1));
+      await archived([...times.slice(0, 170), ...wrongBy(error, ...times.slice(170))], perSegment);
+      for (const seconds of [343, 500, 1_001]) expect(await outcomeAt(seconds)).toMatch(UNCERTAIN);
     },
   );
 
-  test.each([-HOUR, HOUR])('an error of %i s that lasts for hours is found', async (error) => {
-    const wrong = Array.from({ length: 120 }, (_, i) => 300 * (i + 1) + error);
-    const later = Array.from({ length: 15 }, (_, i) => 36_500 + 300 * i);
-    await archived([10, ...wrong, 36_100, 36_200, ...later], perSegment);
-    expect(await outcomeAt(18_100)).toMatch(UNCERTAIN);
-    expect(await outcomeAt(40_500)).toBe(138);
+  test('a time after the end of an archive whose clock is still slow names the step', async () => {
+    for (const error of [-120, -HOUR]) {
+      await archived([10, 20, ...wrongBy(error, 21, 25)], perSegment);
+      expect(await outcomeAt(22)).toMatch(UNCERTAIN);
+    }
   });
 
-  test('after a lasting step back, only times near it are uncertain', async () => {
-    const later = Array.from({ length: 10 }, (_, i) => 300 * (i + 1));
-    await archived([10, 100, 41, 42, ...later], perSegment);
-    for (const seconds of [50, 120, 310]) expect(await outcomeAt(seconds)).toMatch(UNCERTAIN);
-    expect(await outcomeAt(2_000)).toBe(11);
-  });
-
-  test('a time after the end of an archive whose clock is still slow names the jump', async () => {
-    await archived([10, 20, 21 - HOUR, 25 - HOUR], perSegment);
-    expect(await outcomeAt(22)).toMatch(UNCERTAIN);
+  test('a step back that an idle period hides is found', async () => {
+    await archived([10, 20, ...wrongBy(-120, 200, 201, 400)], perSegment);
+    for (const seconds of [190, 390]) expect(await outcomeAt(seconds)).toMatch(UNCERTAIN);
   });
 
   test('ordinary skew causes no warning, and no write from after the time', async () => {
@@ -91,9 +98,28 @@ describe.each([1, 100])('with %i timestamps in a segment', (perSegment) => {
     expect(outcomes).toEqual([2, 2, 5, 5]);
     const latest = await pointIn(destination, {});
     expect(latest).toMatchObject({ revision: 7, warnings: [] });
-    expect(await outcomeAt(12.5)).toBe(7);
+    expect(latest.log?.isTimeAmbiguous).toBe(true);
     expect(clockWarnings((await loadArchive(destination)).timelines)).toEqual([]);
   });
+});
+
+test.each([-YEAR, -HOUR, -60, 60, HOUR, YEAR])(
+  'the destination confirms the times before and after a brief error of %i s',
+  async (error) => {
+    await archived([10, 20, ...wrongBy(error, 21, 22), 30, 31]);
+    expect([await outcomeAt(15), await outcomeAt(30.5)]).toEqual([2, 6]);
+    expect(await outcomeAt(25)).toMatch(/^error: .*between revisions.*at revisions \d to \d/);
+  },
+);
+
+test('a leader that resumes with the time at which it was suspended is found', async () => {
+  await archived([10, 20, ...wrongBy(-HOUR, HOUR + 21, HOUR + 25), HOUR + 30]);
+  expect(await outcomeAt(23)).toMatch(UNCERTAIN);
+});
+
+test('a destination whose clock went back too confirms nothing', async () => {
+  await archived([10, 100, 41, 42, 110, 120]);
+  expect(await outcomeAt(115)).toMatch(UNCERTAIN);
 });
 
 test('a silence without writes is uncertain if one leader kept it, or uploads contradict it', async () => {
@@ -116,7 +142,7 @@ test('with random jumps, a restore near them is right or uncertain', async () =>
     fc.integer({ min: 1, max: 12 }),
     async (middle, perSegment) => {
       // Revision i + 2 is written at the true time 2 * (i + 1).
-      const times = [0, ...middle, 0, 0].map((error, i) => 2 * (i + 1) + error);
+      const times = [0, ...middle, 0, 0].map((error, i) => [2 * (i + 1), error] as const);
       await archived(times, perSegment);
       for (let i = 0; i < times.length - 1; i++) {
         const outcome = await outcomeAt(2 * (i + 1) + 1);
@@ -138,7 +164,7 @@ test('the latest point is not selected again by a time that occurs twice', async
 });
 
 test('a last timestamp in the future does not hide a newer backup', async () => {
-  const cluster = await archived([10, YEAR]);
+  const cluster = await archived([10, [11, YEAR]]);
   cluster.put('k', 'later');
   const backup = await cluster.backup(HOUR);
   expect((await pointIn(destination, {})).backup.name).toBe(backup.name);
@@ -156,7 +182,7 @@ describe('timelines', () => {
   }
 
   test('one that ends in the future is not taken for a cluster that is still running', async () => {
-    const first = await archived([10, YEAR]);
+    const first = await archived([10, [11, YEAR]]);
     await follow(THIRD, SECOND, 200, await follow(SECOND, FIRST, 100, first));
     expect(await pointIn(destination, {})).toMatchObject({
       log: { timeline: { id: THIRD } },
@@ -213,7 +239,7 @@ test.each([
       async (changes) => void revisions.push(...changes.map(({ revision }) => revision)),
     );
     expect(revisions).toEqual(wanted);
-    expect(warnings).toEqual([expect.stringMatching(/clock jumped.*after revision 3/)]);
+    expect(warnings).toEqual([expect.stringMatching(/clock went back.*after revision [34]/)]);
     expect(clockWarnings(timelines)).toEqual([expect.stringContaining('went back')]);
   },
 );

@@ -12,11 +12,13 @@ const NAMED: Readonly<Record<string, string>> = { authUsers: 'users', authRoles:
 
 /**
  * Returns a warning for each loss and each replacement.
+ * @param isEnabledLater authentication is enabled in a commit that the result does not reach
  * @param newRootPassword hands a new password to the operator, and returns its hash
  */
 export async function replaceLostState(
-  { lostRecords, usedLeases }: Merge,
+  { lostRecords, foreignBuckets, usedLeases }: Merge,
   target: Backend,
+  isEnabledLater: boolean,
   newRootPassword: () => Promise<Uint8Array>,
 ): Promise<string[]> {
   const warnings = [...lostRecords].map(([bucket, remains]) => {
@@ -26,12 +28,15 @@ export async function replaceLostState(
   });
 
   const auth = new AuthRecords(target);
-  if (lostRecords.has('auth')) {
-    auth.isEnabled = auth.users.names().length + (lostRecords.get('authUsers')?.length ?? 0) > 0;
+  // Authentication cannot be enabled without users.
+  const mayHaveUsers = auth.users.names().length > 0 || lostRecords.has('authUsers');
+  const isLost = lostRecords.has('auth') || (foreignBuckets.has('auth') && !auth.isEnabled);
+  if (isLost || (isEnabledLater && !auth.isEnabled)) {
+    auth.isEnabled = mayHaveUsers || isEnabledLater;
     auth.revision ||= 1;
     const state = auth.isEnabled
-      ? 'enabled, because there were users'
-      : 'DISABLED, because no user was found';
+      ? 'enabled. If it was disabled before, run `binnacle ctl auth disable` as root'
+      : 'disabled, because there were no users';
     warnings.push(`the authentication setting is lost. In the result, it is ${state}`);
   }
   if (auth.isEnabled && auth.users.get(ROOT) === undefined) {
@@ -39,6 +44,10 @@ export async function replaceLostState(
     auth.users.set(ROOT, { ...auth.users.blank(ROOT), password, roles: [ROOT] });
     warnings.push('the user root was lost, and is recreated with a new password');
   }
+  const root = auth.users.get(ROOT);
+  // Nobody could disable authentication otherwise.
+  if (auth.isEnabled && root !== undefined && !root.roles.includes(ROOT))
+    auth.users.set(ROOT, { ...root, roles: [...root.roles, ROOT].sort() });
 
   const leases = new Set(usedLeases);
   leases.delete(NO_LEASE);

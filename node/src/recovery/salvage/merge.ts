@@ -17,6 +17,7 @@ const STATE_BUCKETS = ['meta', 'lease', 'auth', 'authUsers', 'authRoles', 'alarm
 const ACCOUNT_BUCKETS = ['authUsers', 'authRoles'];
 const ALL: Gap = { after: undefined, before: undefined, remains: [] };
 const COMPACTION_KEYS = ['scheduledCompactRev', 'finishedCompactRev'].map(utf8FromText);
+const AUTH_ENABLED_KEY = utf8FromText('authEnabled');
 
 /** One commit of one database. */
 export class Source {
@@ -27,14 +28,17 @@ export class Source {
   readonly compactions: readonly number[];
   /** Equal in commits with the same users and roles; undefined if that is lost. */
   readonly authState: string | undefined;
+  /** False if the setting is lost. */
+  readonly isAuthEnabled: boolean;
 
   constructor(file: DamagedFile) {
     this.file = file;
     const meta = this.whole('meta');
     const get = (wanted: Uint8Array) => meta?.find(({ key }) => equalBytes(key, wanted))?.value;
-    this.authState = this.whole('auth')
-      ?.map(({ value }) => value)
-      .join(' ');
+    const auth = this.whole('auth');
+    this.authState = auth?.map(({ value }) => value).join(' ');
+    this.isAuthEnabled =
+      auth?.some(({ key, value }) => equalBytes(key, AUTH_ENABLED_KEY) && value[0] === 1) === true;
     this.index = meta && positionIn(get).index;
     this.compactions = COMPACTION_KEYS.map(get).map((value) => (value ? mainOf(value) : 0));
   }

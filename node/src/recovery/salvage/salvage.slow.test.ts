@@ -218,6 +218,15 @@ test('authentication stays enabled if its setting is lost', async () => {
   expect([auth.isEnabled, auth.usernames().length]).toEqual([true, 200]);
 });
 
+test('authentication stays enabled if its setting and all users are lost', async () => {
+  const { auth, warnings } = await salvagedState((content) => {
+    for (const { index } of latin1FromBytes(content).matchAll(/authEnabled|app-\d|root/g))
+      content.fill(0, index - (index % 4096), index - (index % 4096) + 4096);
+  });
+  expect(warnings).toContain('root was lost');
+  expect([auth.isEnabled, auth.usernames()]).toEqual([true, ['root']]);
+});
+
 test('a page without a checksum is reported as unverified', async () => {
   const { warnings } = await salvagedState((content) => {
     for (const id of [0, 1]) {

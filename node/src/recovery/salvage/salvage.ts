@@ -59,10 +59,14 @@ export async function salvage(
     const merge = new Merge(sources);
     const warnings: string[] = [];
     const log = await newestLog(deps, members, merge.base.index, warnings);
+    const reached = Math.max(merge.base.index ?? 0, log?.entries.at(-1)?.index ?? 0);
+    const isEnabledLater = sources.some(
+      ({ index = Infinity, isAuthEnabled }) => isAuthEnabled && index > reached,
+    );
     const target = await Backend.open(world, output, { logger });
     const losses = await merge
       .writeTo(target)
-      .then(() => replaceLostState(merge, target, deps.newRootPassword))
+      .then(() => replaceLostState(merge, target, isEnabledLater, deps.newRootPassword))
       .finally(() => target.close());
     const replay = await Replay.open(world, output, logger);
     try {

@@ -6,7 +6,9 @@ import { bucketsOf } from './scan.ts';
 import { forEachInSlices } from './slices.ts';
 
 /** The last one is missing on a member that etcdutl has restored. */
-const META_IGNORED = ['term', 'consistent_index', 'storageVersion', 'binnacleFormerMembers'].map(utf8FromText);
+const META_IGNORED = ['term', 'consistent_index', 'storageVersion', 'binnacleFormerMembers'].map(
+  utf8FromText,
+);
 
 /** etcd's schema.DefaultIgnores: keys that may differ between consistent members. */
 const isIgnored = (bucket: string, key: Uint8Array): boolean =>

@@ -33,7 +33,7 @@ async function timesDuring(site: Site, work: () => Promise<void>): Promise<numbe
 }
 
 /**
- * A restore gives the state of that true time, or says that it is uncertain and offers revisions.
+ * A restore gives the state of that true time, or fails and offers revisions.
  * @param offsetMs what the leader's clock shows when it is not jumping, minus the true time
  */
 async function checkTimes(site: Site, timesMs: readonly number[], offsetMs: number): Promise<void> {
@@ -41,11 +41,10 @@ async function checkTimes(site: Site, timesMs: readonly number[], offsetMs: numb
     const outcome = await restore(site, { time: new Date(timeMs + offsetMs) }).catch(
       (error: unknown) => {
         if (!isBackupError(error)) throw error;
-        return { state: undefined, warnings: [error.message] };
+        expect(error.message).toContain('--revision');
       },
     );
-    if (outcome.warnings.length > 0) expect(outcome.warnings.join()).toContain('--revision');
-    else expect(site.production.model.statesAt(timeMs)).toContainEqual(outcome.state);
+    if (outcome) expect(site.production.model.statesAt(timeMs)).toContainEqual(outcome.state);
   }
 }
 

@@ -15,6 +15,7 @@ import {
   withStateAt,
   type RestorePoint,
 } from '../../../../node/src/recovery/index.ts';
+import { messageOf } from '../../../../node/src/base/index.ts';
 import type { PointChoice } from '../../../../node/src/recovery/point-in-time/restore-point.ts';
 import { stateOf, type State } from './model.ts';
 import type { Site } from './site.ts';
@@ -83,8 +84,15 @@ export async function checkListedPoints(site: Site): Promise<void> {
       toMs,
       ...afterWrites.filter((ms) => ms > fromMs && ms < toMs),
     ]);
-    const atTime = await restore(site, { timeline, time: new Date(timeMs) });
-    expect(model.statesAt(timeMs)).toContainEqual(atTime.state);
+    await restore(site, { timeline, time: new Date(timeMs) }).then(
+      ({ state }) => expect(model.statesAt(timeMs)).toContainEqual(state),
+      (error: unknown) => {
+        // A leap of the simulated time looks like a jump of the leader's clock.
+        const [, offered] = /no timestamps.* at revision (\d+) /.exec(messageOf(error)) ?? [];
+        const revisions = model.statesAt(timeMs).map(({ revision }) => revision);
+        expect(revisions, messageOf(error)).toContain(Number(offered));
+      },
+    );
     const revision = fromRevision + random.below(toRevision - fromRevision + 1);
     const { state, warnings } = await restore(site, { timeline, revision });
     if (warnings.length === 0) expect(state).toEqual(model.lastWith(revision));
