@@ -9,8 +9,11 @@ import {
   startedAtMs,
   verify,
   type BackupSettings,
+  type Catalog,
   type Manifest,
+  type Owner,
 } from '../backup/index.ts';
+import { Lineages } from '../backup/lineage.ts';
 import { whyNotDelete } from '../backup/same-place.ts';
 import { sizeText } from '../base/index.ts';
 import { SOURCE_CLUSTER, archiveSource, sourceOwnerOf } from './backup/archive-flags.ts';
@@ -221,6 +224,7 @@ async function runVerify(settings: BackupSettings, flags: Flags): Promise<void> 
     : [
         ...new Set([
           choose(catalog, choice, destination.label),
+          ...(name === undefined ? newestOfEachCluster(catalog, owner) : []),
           ...(name === undefined ? concurrentBases(catalog, owner) : []),
         ]),
       ];
@@ -234,6 +238,14 @@ async function runVerify(settings: BackupSettings, flags: Flags): Promise<void> 
     throw new Error(
       `${damaged.map(({ reason }) => reason).join('. ')}. Repair or delete each manifest`,
     );
+}
+
+/** Where several clusters use one name, the newest backup may not be of the one that is meant. */
+function newestOfEachCluster(catalog: Catalog, owner: Owner | undefined): Manifest[] {
+  const [newest] = ownedBy(catalog.backups, owner);
+  const latest = newest ? new Lineages(catalog, newest.cluster).latest() : [];
+  if (latest.length < 2) return [];
+  return latest.flatMap(({ backups }) => backups.find(({ failed }) => failed === null) ?? []);
 }
 
 async function runPrune(settings: BackupSettings, flags: Flags): Promise<void> {

@@ -14,6 +14,7 @@ import {
 import { selectedKit } from './backup/cluster.ts';
 import { CLUSTER_FLAGS, COMPRESSION, KEY_FILE, SECONDARY, choiceOf } from './backup/flags.ts';
 import { settingsOf } from './backup/settings.ts';
+import { checkZone } from './backup/time.ts';
 import { openWatched } from './backup/watched-destination.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
@@ -142,6 +143,7 @@ async function runRestore(args: readonly string[], flags: Flags): Promise<void> 
   if (isPath && !flags.isGiven('from'))
     throw new UsageError(`${name} is a location, not the name of a backup; use --from ${name}`);
   const wanted = choiceOf(flags, 'revision', args);
+  if (wanted.time !== undefined) checkZone(flags, 'time');
   if (wanted.name !== undefined) rejectFlags(flags, ['timeline'], 'with a backup name');
   if (flags.bool('undo')) checkUndo(args, flags);
   const mode = modeOf(flags);
@@ -161,7 +163,7 @@ async function runRestore(args: readonly string[], flags: Flags): Promise<void> 
     isPlanOnly: flags.bool('plan'),
   };
   const formerName = target.kind === 'new-cluster' ? undefined : target.access.formerName;
-  const operator = terminalOperator(flags, wanted.time !== undefined, formerName);
+  const operator = terminalOperator(flags, formerName);
   const outcome = await restore(request, operator);
   printOutcome(outcome);
   // A pod's log can reorder two streams, so this advice uses the same one as the outcome.

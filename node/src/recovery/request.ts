@@ -70,11 +70,6 @@ export interface Restore {
 }
 
 export interface Operator {
-  /**
-   * Called before a point is selected.
-   * @throws Error to stop the restore
-   */
-  onCatalog(catalog: ArchiveCatalog): void;
   showPlan(plan: Plan): void;
   /** Returns whether to proceed. */
   confirm(cluster: string): Promise<boolean>;

@@ -23,7 +23,6 @@ import type { Operator, Outcome, RestoreRequest } from './request.ts';
 export async function restore(request: RestoreRequest, operator: Operator): Promise<Outcome> {
   const { source, choice, target, isPlanOnly } = request;
   const catalog = await loadArchive(source.destination, scopeOf(choice));
-  operator.onCatalog(catalog);
   const owner = choice.owner ?? defaultOwner(request, catalog);
   const owned = { ...choice, owner, running: await runningCluster(request, catalog, owner) };
   const point = await selectPoint({ ...request, choice: owned }, catalog);

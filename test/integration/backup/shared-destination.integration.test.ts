@@ -37,6 +37,8 @@ test('a restored cluster continues its backups at a destination that the restore
   await site.backUp('second');
   cpSync(site.directory, second, { recursive: true });
   await site.restore('--in-place');
+  // The revision of a new cluster passes that of the restored one.
+  expect(await site.restore('--data-dir=copy')).toMatch(/revision 2\d{9}/);
   const { stderr } = await site.binnacle('backup', 'run', second, ...KEEP_ONE);
   expect(stderr).not.toContain('lacks the data');
   // Pruning before the copy is what frees a full destination.

@@ -197,7 +197,6 @@ export class Installation {
         },
       },
       {
-        onCatalog: ignore,
         showPlan: ignore,
         note: ignore,
         interruptible: (work) => work(new AbortController().signal),

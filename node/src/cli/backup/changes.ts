@@ -85,7 +85,7 @@ export async function printChanges(
 
 export function boundOf(flags: Flags, name: string): number | undefined {
   if (!flags.isGiven(name)) return undefined;
-  checkZone(flags, name, true);
+  checkZone(flags, name);
   return timeOf(flags, name).getTime();
 }
 

@@ -33,7 +33,7 @@ export async function runExport(given: string, flags: Flags): Promise<void> {
   }
   const settings = await settingsOf(given, flags, kit);
   const key = await readKey(settings);
-  if (flags.text('time') !== '') checkZone(flags, 'time', false);
+  if (flags.text('time') !== '') checkZone(flags, 'time');
   using destination = await openWatched(settings.url);
   const { label } = destination;
   const catalog = await loadCatalog(destination);

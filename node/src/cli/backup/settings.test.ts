@@ -118,7 +118,7 @@ const OF_LOCAL = {
   verifies: false,
   statusFile: '.binnacle/backup-status.json',
 };
-const NAMED_IN_LOCAL = { ...DEFAULTS, compression: 'zstd' };
+const NAMED_IN_LOCAL = { ...DEFAULTS, compression: 'zstd', keyFiles: OF_LOCAL.keyFiles };
 
 const ALL_FLAGS = [
   '--encryption-key-file=flag.key --compression=none --keep=1 --keep-days=2',
@@ -161,7 +161,7 @@ test.each<[Source[], string, object]>([
   [['local'], '--encryption-key-file=', { ...OF_LOCAL, keyFiles: [] }],
   [['local'], '--skip-verify=false', { ...OF_LOCAL, verifies: true }],
   [['local'], 'named', NAMED_IN_LOCAL],
-  [['local'], 'named --compression=none', DEFAULTS],
+  [['local'], 'named --compression=none --encryption-key-file=', DEFAULTS],
   [['local'], '.binnacle/backups', { ...NAMED_IN_LOCAL, url: '.binnacle/backups' }],
   [['local'], 'named --endpoints=127.0.0.1:1', DEFAULTS],
 
@@ -173,14 +173,12 @@ test.each<[Source[], string, object]>([
   expect(await resolved(line)).toEqual(expected);
 });
 
-test("a named destination gets the key of cluster.yaml only to read the cluster's own backups", async () => {
+test('a named destination is read with the key of cluster.yaml', async () => {
   SOURCES.local();
-  const own = { ...NAMED_IN_LOCAL, url: '.binnacle/backups', keyFiles: ['local.key'] };
-  expect(await resolved('.binnacle/backups', 'read')).toEqual(own);
   expect(await resolved('named', 'read')).toEqual(NAMED_IN_LOCAL);
 });
 
-test('the archiver takes only the compression from cluster.yaml', async () => {
+test('the archiver takes the key and the compression from cluster.yaml', async () => {
   SOURCES.local();
   expect(await resolved('named', 'named-only')).toEqual(NAMED_IN_LOCAL);
   await expect(resolved('', 'named-only')).rejects.toThrow('no backup destination specified');

@@ -81,7 +81,7 @@ async function configured(
   if (node !== undefined) return ofNode(node, given);
   if (kit !== undefined || !(await isOfLocalCluster(flags))) return {};
   if (given === '' && use !== 'named-only') return ofLocalCluster(flags);
-  return ofLocalClusterElsewhere(given, flags, use);
+  return ofLocalClusterElsewhere(flags, use);
 }
 
 const keyFilesOf = (path = ''): string[] => (path === '' ? [] : [path]);
@@ -145,20 +145,15 @@ async function ofLocalCluster(flags: Flags): Promise<Configured> {
   };
 }
 
-/**
- * A named destination does not get the retention of cluster.yaml, nor its key for saving: scripts
- * that name a destination may restore its backups where the key is not available.
- */
-async function ofLocalClusterElsewhere(given: string, flags: Flags, use: Use): Promise<Configured> {
+/** A named destination gets the key and the compression of cluster.yaml, but not its retention. */
+async function ofLocalClusterElsewhere(flags: Flags, use: Use): Promise<Configured> {
   // The command needs nothing from cluster.yaml, so an invalid one must not stop a backup.
   const local = await readLocalBackups().catch(() => undefined);
   if (local === undefined) return {};
-  const hasKey = existsSync(local.keyFile) && !flags.isGiven(KEY_FILE.name);
-  if (hasKey && use === 'save')
-    note('this backup is not encrypted; omit the destination, or set --encryption-key-file');
-  const readsOwnBackups = use === 'read' && [given, resolve(given)].includes(local.url);
+  // Reading needs no key unless the backups are encrypted, and then reports which one.
+  const usesKey = !flags.isGiven(KEY_FILE.name) && (use === 'save' || existsSync(local.keyFile));
   return {
     compression: local.backup.compression,
-    ...(hasKey && readsOwnBackups && { keyFiles: [local.keyFile] }),
+    keyFiles: usesKey ? keyFilesOf(local.keyFile) : [],
   };
 }

@@ -43,7 +43,7 @@ test.each([
   'now-10m',
 ])('%j is an unambiguous time', (text) => {
   expect(read(text)).toBe('2026-11-21T07:00:00.000Z');
-  expect(() => checkZone(flagsOf(text), 'time', true)).not.toThrow();
+  expect(() => checkZone(flagsOf(text), 'time')).not.toThrow();
 });
 
 test.each([
@@ -56,7 +56,7 @@ test.each([
 
 test.each(['2026-11-21T07:00:00', '2026-11-21 07:00:00', '2026-11-21', 'Sat Nov 21 07:00:00 2026'])(
   '%s has no zone',
-  (text) => expect(() => checkZone(flagsOf(text), 'time', true)).toThrow('has no time zone'),
+  (text) => expect(() => checkZone(flagsOf(text), 'time')).toThrow('has no time zone'),
 );
 
 test.each([

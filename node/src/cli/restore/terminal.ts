@@ -4,7 +4,6 @@ import { bytesFromLatin1, durationText, messageOf } from '../../base/index.ts';
 import { PLAN_FORMAT_VARIABLE, planLine } from '../../kubernetes/plan-line.ts';
 import type { Operator, Outcome, Plan } from '../../recovery/index.ts';
 import { displayed } from '../backup/archive-flags.ts';
-import { checkZone } from '../backup/time.ts';
 import { ExitError, UsageError } from '../../terminal/errors.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { counter, note } from '../../terminal/progress.ts';
@@ -18,11 +17,8 @@ const EXIT_SIGINT = 130;
 /** npm forwards the Ctrl-C that the terminal already delivered. */
 const SIGNAL_ECHO_MS = 1000;
 
-export function terminalOperator(flags: Flags, hasTime: boolean, formerName?: string): Operator {
+export function terminalOperator(flags: Flags, formerName?: string): Operator {
   return {
-    onCatalog({ timelines }) {
-      if (hasTime) checkZone(flags, 'time', timelines.length > 0);
-    },
     showPlan(plan) {
       const text = textOf({ ...plan, now: new Date() }, flags);
       if (process.env[PLAN_FORMAT_VARIABLE] === 'json') {

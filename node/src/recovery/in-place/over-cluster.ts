@@ -150,7 +150,7 @@ async function propose(
     generationFloor: (await record?.generation()) ?? 0,
     allowAbsent: cluster.allowsAbsent,
     restoredRevision: restored,
-    archivedRevision: catalog.timelines.length > 0 ? newest : 0,
+    archivedRevision: newest,
   });
   const safety = cluster.takesSafetyBackup ? source.destination.label : undefined;
   return {

@@ -42,12 +42,20 @@ export async function restoreNewCluster(
 }
 
 /**
- * By default, the jump passes every archived revision, including those of earlier restores. It is a
+ * By default, the jump passes every revision at the destination, including those of earlier restores. It is a
  * multiple of the default, so that members which are restored separately get the same one while the
  * source keeps writing.
  */
 function bumpOf({ catalog, point }: Restore, target: NewClusterTarget): number {
   const bump = target.revisionBump;
-  if (target.isBumpExact || catalog.timelines.length === 0) return bump;
-  return bump * (1 + Math.ceil(Math.max(highestRevision(catalog) - point.revision, 0) / bump));
+  if (target.isBumpExact) return bump;
+  const { backups, timelines } = catalog;
+  // A safety backup is the last one before a restore raised the revision.
+  const raised = backups.flatMap(({ restore, content }) =>
+    restore ? content.revision + bump : [],
+  );
+  const bumpsTo = (revision: number): number => Math.max(revision - point.revision, 0) / bump;
+  const highest = highestRevision(catalog);
+  const archived = timelines.length > 0 ? Math.ceil(bumpsTo(highest)) : 0;
+  return bump * (1 + Math.max(archived, Math.round(bumpsTo(Math.max(highest, ...raised)))));
 }

@@ -8,6 +8,9 @@ import { kubernetesRoot, type KeySelection } from './selection.ts';
 
 const SERVICES = 'services/specs/';
 const CLAIMS = 'persistentvolumeclaims/';
+const DELETED_AGAIN = 'Kubernetes will delete it again';
+const DELETED_MEANWHILE = 'Kubernetes may delete the restored objects';
+const MISROUTED = 'traffic may reach the wrong one';
 
 /** Keys are relative to `root`. */
 interface Objects {
@@ -37,11 +40,11 @@ export async function kubernetesWarnings(
   for (const name of selection.namespaces) {
     if (isTerminating(past(`namespaces/${name}`)))
       warnings.push(
-        `namespace ${name} was already being deleted at that point, so Kubernetes will delete it again. Choose an earlier point`,
+        `namespace ${name} was already being deleted at that point, so ${DELETED_AGAIN}. Choose an earlier point`,
       );
     if (isTerminating(await now(`namespaces/${name}`)))
       warnings.push(
-        `namespace ${name} is still being deleted, so Kubernetes may delete the restored objects. Wait until it is gone`,
+        `namespace ${name} is still being deleted, so ${DELETED_MEANWHILE}. Wait until it is gone`,
       );
   }
   if (
@@ -55,6 +58,14 @@ export async function kubernetesWarnings(
   for (const check of [volumes(objects), definitions(objects), addresses(objects, client)])
     for await (const warning of check) warnings.push(warning);
   return warnings.map((warning) => printable(warning));
+}
+
+/** @throws Error if the restored objects would be lost again, or would disturb others */
+export function rejectHarmful(warnings: readonly string[]): void {
+  const harms = [DELETED_AGAIN, DELETED_MEANWHILE, MISROUTED];
+  const harmful = warnings.find((warning) => harms.some((harm) => warning.includes(harm)));
+  if (harmful !== undefined)
+    throw new Error(`nothing was restored: ${harmful}. To restore anyway, add --on-conflict=keep`);
 }
 
 /** NAMESPACE/NAME and the value of each restored object of one kind. */
@@ -97,7 +108,7 @@ async function* addresses(objects: Objects, client: Client): AsyncGenerator<stri
     const other = latin1FromBytes(key).slice(prefix.length);
     if (objects.written.has(SERVICES + other)) continue;
     for (const taken of allocationsOf(value).filter((one) => wanted.has(one)))
-      yield `the ${taken} of the Service ${wanted.get(taken)} now belongs to ${other}, so traffic may reach the wrong one. Delete ${other} first, or recreate one of them afterwards`;
+      yield `the ${taken} of the Service ${wanted.get(taken)} now belongs to ${other}, so ${MISROUTED}. Delete ${other} first, or recreate one of them afterwards`;
   }
 }
 

@@ -3,7 +3,7 @@ import { Client, GrpcStatus, StatusError, Txn } from '../../client/index.ts';
 import { TestServer } from '../../testing/index.ts';
 import { ArchivedCluster } from '../testing/archived-cluster.ts';
 import { rewriteCollected } from './collected.ts';
-import { kubernetesWarnings } from './kubernetes-warnings.ts';
+import { kubernetesWarnings, rejectHarmful } from './kubernetes-warnings.ts';
 import { differenceOf } from './difference.ts';
 import { matcherOf, type KeySelection } from './selection.ts';
 import { writeBack, type WritePolicy } from './write-back.ts';
@@ -176,6 +176,7 @@ describe('a Kubernetes namespace', () => {
     expect(await warningsFor()).toEqual([
       expect.stringContaining('shop was already being deleted'),
     ]);
+    await expect(warningsFor().then(rejectHarmful)).rejects.toThrow('nothing was restored');
   });
 
   async function warningsFor(selection = SHOP): Promise<string[]> {
@@ -198,6 +199,7 @@ describe('a Kubernetes namespace', () => {
     const prefixes = ['/registry/persistentvolumes/pv-gone', definition];
     const [volume, kind] = prefixes.map((key) => expect.stringContaining(`--prefix ${key}`));
     expect(await warningsFor()).toEqual([volume, taken, kind]);
+    await expect(warningsFor().then(rejectHarmful)).resolves.toBeUndefined();
     expect(await warningsFor({ ...SHOP, prefixes })).toEqual([taken]);
   });
 
@@ -214,6 +216,7 @@ describe('a Kubernetes namespace', () => {
       'the cluster IP 10.0.0.7 of the Service shop/web now belongs to default/a',
       'the node port 99 of the Service shop/web now belongs to default/b',
     ]);
+    await expect(warningsFor().then(rejectHarmful)).rejects.toThrow('default/a');
   });
 
   const SECRET = '/registry/secrets/shop/password';

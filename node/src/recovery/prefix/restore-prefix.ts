@@ -10,7 +10,7 @@ import type { Outcome, PrefixTarget, Restore, Stopped } from '../request.ts';
 import { isActive, pointBeforeDeletion } from './before-deletion.ts';
 import { rewriteCollected } from './collected.ts';
 import { differenceOf, type Difference } from './difference.ts';
-import { kubernetesWarnings } from './kubernetes-warnings.ts';
+import { kubernetesWarnings, rejectHarmful } from './kubernetes-warnings.ts';
 import { namespaceKeys } from './selection.ts';
 import { keysToWrite, writeBack } from './write-back.ts';
 
@@ -28,15 +28,9 @@ export async function restorePrefix(
   return await withStateAt(source, point, async (past): Promise<Outcome> => {
     const difference = await differenceOf(past, client, selection);
     const writes = keysToWrite(difference.keys, policy);
-    const warnings = [
-      ...point.warnings,
-      ...(await kubernetesWarnings(past, client, selection, writes)),
-    ];
-    const stopped = await reviewPlan(
-      { ...restore, point: { ...point, warnings } },
-      target,
-      difference,
-    );
+    const found = await kubernetesWarnings(past, client, selection, writes);
+    const warned = { ...point, warnings: [...point.warnings, ...found] };
+    const stopped = await reviewPlan({ ...restore, point: warned }, target, difference, found);
     if (stopped !== undefined) return stopped;
     const report = await writeBack(past, client, difference.keys, {
       ...policy,
@@ -76,6 +70,7 @@ async function reviewPlan(
   { point, operator, isPlanOnly }: Restore,
   target: PrefixTarget,
   difference: Difference,
+  warnings: readonly string[],
 ): Promise<Stopped | undefined> {
   const conflicts = difference.keys.filter(({ change }) => change !== 'deleted').length;
   const needsChoice = conflicts > 0 && !target.isConflictPolicyChosen;
@@ -93,5 +88,6 @@ async function reviewPlan(
   }
   if (keysToWrite(difference.keys, target.policy).length === 0)
     return { kind: 'nothing-to-restore' };
+  if (!target.isConflictPolicyChosen) rejectHarmful(warnings);
   return (await operator.confirm(target.access.name)) ? undefined : { kind: 'declined' };
 }
