@@ -111,7 +111,7 @@ test(
 );
 
 test(
-  'with two clusters under one name, a restore requires --timeline and both are verified',
+  'with two clusters under one name, each restores its own archive, a new one must choose, and both are verified',
   async () => {
     const production = await site();
     const { directory, binnacle, endpoints } = production;
@@ -121,13 +121,15 @@ test(
     await (await copy.archiver('saved base backup')).stop();
     await production.client.put('owner', 'production');
     await running.stop();
-    const [latest, prefix, verified] = await Promise.all([
-      production.plan(),
+    const [latest, prefix, fresh, verified] = await Promise.all([
+      binnacle('restore', '--from', directory, endpoints, '--in-place', '--plan'),
       binnacle('restore', '--from', directory, endpoints, '--prefix=owner', '--plan'),
+      production.plan(),
       binnacle('backup', 'verify', directory),
     ]);
-    const refusal = { code: 1, stderr: expect.stringMatching(/same time.*--timeline/) };
-    expect([latest, prefix]).toMatchObject([refusal, refusal]);
+    const own = { code: 0, stdout: expect.stringContaining('--timeline=0001-') };
+    const refusal = { code: 1, stderr: expect.stringMatching(/unrelated.*--timeline.*--timeline/) };
+    expect([prefix, latest, fresh]).toMatchObject([own, own, refusal]);
     expect(verified.stdout).toMatch(/Verified timeline 0001-.*Verified timeline 0002-/s);
   },
   TIMEOUT_MS,
