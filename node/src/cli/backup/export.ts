@@ -1,6 +1,8 @@
 // `binnacle backup export`: keys of the running cluster or of a backup, as NDJSON.
-import { once } from 'node:events';
+import { randomUUID } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
+import { lstat, rename, rm } from 'node:fs/promises';
+import { pipeline } from 'node:stream/promises';
 import {
   choose,
   loadCatalog,
@@ -9,6 +11,7 @@ import {
   withTemporaryMember,
 } from '../../backup/index.ts';
 import { selectable } from '../../backup/lineage.ts';
+import { ifMissing } from '../../base/index.ts';
 import { exportLines } from '../../client/export.ts';
 import { openClient } from '../../cluster-access/access.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
@@ -47,15 +50,28 @@ export async function runExport(given: string, flags: Flags): Promise<void> {
 }
 
 async function writeLines(lines: AsyncIterable<string>, output: string): Promise<void> {
-  const target = output === '-' ? process.stdout : createWriteStream(output, { mode: 0o600 });
   let count = 0;
-  for await (const line of lines) {
-    count++;
-    if (!target.write(line)) await once(target, 'drain');
+  async function* counted(): AsyncGenerator<string> {
+    for await (const line of lines) {
+      count++;
+      yield line;
+    }
   }
-  if (target !== process.stdout) {
-    target.end();
-    await once(target, 'finish');
-  }
+  if (output === '-') await pipeline(counted(), process.stdout, { end: false });
+  else await writeFile(counted(), output);
   note(`${count} keys`);
+}
+
+/** Writing in place would destroy an earlier export on a failure, and keep its permissions. */
+async function writeFile(lines: AsyncIterable<string>, output: string): Promise<void> {
+  // A rename would replace a pipe, or a link such as /dev/stdout.
+  if ((await lstat(output).catch(ifMissing))?.isFile() === false)
+    return pipeline(lines, createWriteStream(output, { mode: 0o600 }));
+  const partial = `${output}.${randomUUID()}.part`;
+  try {
+    await pipeline(lines, createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true }));
+    await rename(partial, output);
+  } finally {
+    await rm(partial, { force: true });
+  }
 }
