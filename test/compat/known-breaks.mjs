@@ -22,6 +22,8 @@ const KNOWN_BREAKS = {
     /^new permission: create pods \S+-[0-8]$/,
   ],
   '0.10.0': [
+    // A restore of keys whose lease has expired requires a choice.
+    /^default of --expired-leases of .*: was 'regrant'/,
     // A CA rotation waits for clients.
     /^removed: \S+\.tls\.(oldCaIdleMinutes: default 0|rotateInBackground: default false)$/,
     // Members trust only the intermediate CA of a cert-manager issuer.

@@ -58,6 +58,8 @@ export interface PrefixTarget {
   readonly policy: WritePolicy;
   /** Otherwise a conflict fails the restore. */
   readonly isConflictPolicyChosen: boolean;
+  /** Otherwise a key whose lease has expired fails the restore, unless it is a Kubernetes Event. */
+  readonly isLeasePolicyChosen: boolean;
 }
 
 /** A restore whose point has been selected. */
@@ -109,6 +111,8 @@ export type Plan = PointAndState &
         readonly difference: Difference;
         /** There are conflicts, and no policy for them. */
         readonly needsChoice: boolean;
+        /** Keys with an expired lease would be written, and there is no policy for them. */
+        readonly needsLeaseChoice: boolean;
       }
   );
 

@@ -67,6 +67,7 @@ const restorePrefix = (onConflict: string) => () =>
     PREFIX,
     '--on-conflict',
     onConflict,
+    '--expired-leases=regrant',
     '--yes=binnacle',
   );
 

@@ -12,9 +12,12 @@ const LEASE_OUTCOMES: Readonly<Record<WritePolicy['expiredLeases'], string>> = {
   detach: 'they are restored without a lease',
 };
 
+const LEASE_CHOICE =
+  'choose --expired-leases=skip (leave them out), regrant (grant it again) or detach (restore them without a lease)';
+
 /** @param isComplete lists every key */
 export function prefixPlanText(plan: PlanOf<'prefix'>, isComplete: boolean): string {
-  const { target, difference, needsChoice } = plan;
+  const { target, difference, needsChoice, needsLeaseChoice } = plan;
   const { selection, policy } = target;
   const toWrite = new Set(keysToWrite(difference.keys, policy));
   const byChange = Object.groupBy(difference.keys, ({ change }) => change);
@@ -30,7 +33,7 @@ export function prefixPlanText(plan: PlanOf<'prefix'>, isComplete: boolean): str
     ],
     expired > 0 && [
       'leases',
-      `the lease of ${countText(expired, 'key')} no longer exists: ${LEASE_OUTCOMES[policy.expiredLeases]}`,
+      `the lease of ${countText(expired, 'key')} no longer exists: ${needsLeaseChoice ? LEASE_CHOICE : LEASE_OUTCOMES[policy.expiredLeases]}`,
     ],
     needsChoice
       ? [

@@ -31,8 +31,8 @@ export const POLICY_FLAGS: readonly FlagSpec[] = [
   {
     ...textFlag(
       'expired-leases',
-      'regrant',
-      'What to do with selected keys whose lease no longer exists: regrant grants it again with its original ID and TTL, skip leaves the keys out, and detach restores them without a lease.',
+      '',
+      'What to do with selected keys whose lease no longer exists: regrant grants it again with its original ID and TTL, skip leaves the keys out, and detach restores them without a lease. Required if there are such keys, other than Kubernetes Events.',
     ),
     choices: LEASE_POLICIES,
   },
@@ -43,7 +43,9 @@ function policyOf(flags: Flags): WritePolicy {
   const isChosen = flags.isGiven('on-conflict');
   return {
     onConflict: isChosen ? flags.choice('on-conflict', CONFLICT_POLICIES) : 'keep',
-    expiredLeases: flags.choice('expired-leases', LEASE_POLICIES),
+    expiredLeases: flags.isGiven('expired-leases')
+      ? flags.choice('expired-leases', LEASE_POLICIES)
+      : 'regrant',
   };
 }
 
@@ -130,6 +132,7 @@ export async function targetOf(
       selection,
       policy,
       isConflictPolicyChosen: flags.isGiven('on-conflict'),
+      isLeasePolicyChosen: flags.isGiven('expired-leases'),
     };
   }
   return {

@@ -11,7 +11,7 @@ import { isActive, pointBeforeDeletion } from './before-deletion.ts';
 import { rewriteCollected } from './collected.ts';
 import { differenceOf, type Difference } from './difference.ts';
 import { kubernetesWarnings, rejectHarmful } from './kubernetes-warnings.ts';
-import { namespaceKeys } from './selection.ts';
+import { kubernetesRoot, namespaceKeys } from './selection.ts';
 import { keysToWrite, writeBack } from './write-back.ts';
 
 export async function restorePrefix(
@@ -74,7 +74,14 @@ async function reviewPlan(
 ): Promise<Stopped | undefined> {
   const conflicts = difference.keys.filter(({ change }) => change !== 'deleted').length;
   const needsChoice = conflicts > 0 && !target.isConflictPolicyChosen;
-  operator.showPlan({ kind: 'prefix', point, target, difference, needsChoice });
+  const writes = keysToWrite(difference.keys, target.policy);
+  // Such a key may be a lock or a revoked session. The lease of an Event only limits its age.
+  const events = `${kubernetesRoot(target.selection)}events/`;
+  const expired = writes.filter(
+    ({ key, hasExpiredLease }) => hasExpiredLease && !key.startsWith(events),
+  );
+  const needsLeaseChoice = expired.length > 0 && !target.isLeasePolicyChosen;
+  operator.showPlan({ kind: 'prefix', point, target, difference, needsChoice, needsLeaseChoice });
   if (isPlanOnly) return { kind: 'planned' };
   if (difference.keys.length + difference.unchanged === 0) {
     throw new Error(
@@ -86,8 +93,12 @@ async function reviewPlan(
       `nothing was restored: ${conflicts} ${conflicts === 1 ? 'key' : 'keys'} changed since that point. Choose --on-conflict=keep, overwrite or exact`,
     );
   }
-  if (keysToWrite(difference.keys, target.policy).length === 0)
-    return { kind: 'nothing-to-restore' };
+  if (needsLeaseChoice) {
+    throw new Error(
+      `nothing was restored: the lease of ${printable(expired[0]!.key)} no longer exists, so the key may be a lock or a registration whose owner is gone. Choose --expired-leases=skip, regrant or detach`,
+    );
+  }
+  if (writes.length === 0) return { kind: 'nothing-to-restore' };
   if (!target.isConflictPolicyChosen) rejectHarmful(warnings);
   return (await operator.confirm(target.access.name)) ? undefined : { kind: 'declined' };
 }
