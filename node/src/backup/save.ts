@@ -12,6 +12,8 @@ import { isStored, type Destination } from './destinations/destination.ts';
 import { seal, type SealingKey } from './encryption.ts';
 import { BackupError, ImmutableError, isBackupError, unlessImmutable } from './errors.ts';
 import { identify, type Identified } from './identify.ts';
+import { rejectIfEncrypted } from './keep-encrypted.ts';
+import { deletable } from './lineage.ts';
 import {
   dataObject,
   manifestObject,
@@ -83,6 +85,10 @@ export async function save(
     try {
       const catalog = await loadCatalogIfAllowed(destination);
       const cluster = await identify(client, catalog, access, options.accepts);
+      if (mayLackKey(options)) {
+        const own = deletable(catalog, access, cluster.identity) ?? catalog;
+        rejectIfEncrypted(own.backups, access, destination.label);
+      }
       if (cluster.replaces)
         options.note?.(
           `warning: this cluster lacks the data of the earlier backup ${cluster.replaces}, so the backups of the two clusters are kept apart`,
@@ -106,6 +112,9 @@ export async function save(
     }
   }
 }
+
+const mayLackKey = ({ key, settings }: Pick<SaveOptions, 'key' | 'settings'>): boolean =>
+  key === undefined && settings?.allowsUnencrypted !== true;
 
 async function membersWith(
   client: Client,
@@ -136,6 +145,8 @@ export async function importSnapshot(
   options: Omit<SaveOptions, 'reason'>,
 ): Promise<Manifest> {
   await destination.prepare();
+  if (mayLackKey(options))
+    rejectIfEncrypted((await loadCatalogIfAllowed(destination)).backups, access, destination.label);
   const stored = await upload(snapshot, destination, { ...options, now: new Date() });
   const copy = readSnapshot(destination, stored, options.key);
   return withTemporaryMember(copy, async ({ client, endpoint }) => {

@@ -13,6 +13,8 @@ export interface BackupSettings {
   readonly owner: Owner | undefined;
   /** The last key of the last file encrypts, and all keys decrypt. Empty without encryption. */
   readonly keyFiles: readonly string[];
+  /** Without a key, a backup may follow an encrypted one. */
+  readonly allowsUnencrypted?: boolean;
   /** Applies to new backups. Reading a backup detects its compression. */
   readonly compression: Compression;
   readonly retention: Retention;

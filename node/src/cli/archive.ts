@@ -13,7 +13,13 @@ import { archiveSummary } from '../client/archive-summary.ts';
 import type { KitFile } from '../kubernetes/index.ts';
 import { durationMs } from '../server-flags/duration.ts';
 import { accessOf, kitFile } from './backup/cluster.ts';
-import { CLUSTER_FLAGS, COMPRESSION, KEY_FILE, destinationArgument } from './backup/flags.ts';
+import {
+  ALLOW_UNENCRYPTED,
+  CLUSTER_FLAGS,
+  COMPRESSION,
+  KEY_FILE,
+  destinationArgument,
+} from './backup/flags.ts';
 import { kitStatus } from './backup/kit-status.ts';
 import { printBackups } from './backup/list.ts';
 import { settingsOf } from './backup/settings.ts';
@@ -37,10 +43,7 @@ const FLAGS = [
   boolFlag('skip-verify', 'Do not restore base backups into a temporary member.'),
   COMPRESSION,
   KEY_FILE,
-  boolFlag(
-    'allow-unencrypted',
-    'Without a key, start an unencrypted timeline after an encrypted one instead of failing.',
-  ),
+  ALLOW_UNENCRYPTED,
   boolFlag('base-backup', 'Take a base backup now and exit. The archiver can keep running.'),
   boolFlag('status', 'Print the lag of the archive and exit.'),
   boolFlag('disable', 'Turn archiving off in the cluster and exit. Stop the archiver first.'),

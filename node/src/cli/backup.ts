@@ -21,6 +21,7 @@ import { CHANGES_FLAGS, printChanges } from './backup/changes.ts';
 import { selectedKit } from './backup/cluster.ts';
 import { runExport } from './backup/export.ts';
 import {
+  ALLOW_UNENCRYPTED,
   CLUSTER_FLAGS,
   COMPRESSION,
   KEY_FILE,
@@ -44,6 +45,7 @@ const DESTINATION = '[destination]';
 
 const RUN_FLAGS = [
   KEY_FILE,
+  ALLOW_UNENCRYPTED,
   COMPRESSION,
   ...RETENTION_FLAGS,
   boolFlag('skip-verify', 'Do not verify the backup by restoring it into a temporary member.'),
@@ -67,6 +69,7 @@ const COMMANDS: readonly Command[] = [
     ],
     flags: [
       KEY_FILE,
+      ALLOW_UNENCRYPTED,
       COMPRESSION,
       textFlag(
         'snapshot-file',

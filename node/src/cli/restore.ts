@@ -12,7 +12,14 @@ import {
   timelineOf,
 } from './backup/archive-flags.ts';
 import { selectedKit } from './backup/cluster.ts';
-import { CLUSTER_FLAGS, COMPRESSION, KEY_FILE, SECONDARY, choiceOf } from './backup/flags.ts';
+import {
+  ALLOW_UNENCRYPTED,
+  CLUSTER_FLAGS,
+  COMPRESSION,
+  KEY_FILE,
+  SECONDARY,
+  choiceOf,
+} from './backup/flags.ts';
 import { settingsOf } from './backup/settings.ts';
 import { checkZone } from './backup/time.ts';
 import { openWatched } from './backup/watched-destination.ts';
@@ -66,6 +73,7 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
   ...POLICY_FLAGS,
   COMPRESSION,
   KEY_FILE,
+  ALLOW_UNENCRYPTED,
   intFlag(
     'bump-revision',
     DEFAULT_BUMP,

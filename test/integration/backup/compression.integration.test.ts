@@ -27,7 +27,7 @@ test('restores, undo and retention work on a mix', TIMEOUT, async () => {
   expect(sealed.data.bytes).toBeLessThan(sealed.snapshot.bytes / 4);
 
   await client.put('key', 'before the restore');
-  await restore('--in-place', '--name', plain.name, ZSTD);
+  await restore('--in-place', '--name', plain.name, ZSTD, '--allow-unencrypted');
   expect(await value()).toBe('plain');
   expect(files('.snapshot.zst')).toHaveLength(1);
   await restore('--undo');
@@ -70,7 +70,7 @@ test('an import reads a compressed backup, and explains what it cannot read', TI
     join(directory, object),
   ];
 
-  await succeeds(...importOf(compressed.data.object));
+  await succeeds(...importOf(compressed.data.object), '--allow-unencrypted');
   const [imported = ''] = files('.snapshot');
   const name = imported.replace('.snapshot', '');
   expect(await succeeds('backup', 'export', directory, '--name', name)).toContain('compressed');

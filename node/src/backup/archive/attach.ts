@@ -3,6 +3,7 @@
 // recoveries reuse them.
 import { formatId, hexFromBytes } from '../../base/index.ts';
 import { BackupError, isBackupError } from '../errors.ts';
+import { rejectIfEncrypted } from '../keep-encrypted.ts';
 import { ownerText } from '../owner.ts';
 import { loadArchive, type ArchiveCatalog } from './catalog.ts';
 import { pointIn, timeText, type ArchiveContext } from './context.ts';
@@ -64,6 +65,8 @@ export async function attach(context: ArchiveContext, abandoned?: string): Promi
     }
     if (own.length > 0 && (await dropsEncryption(context, own.at(-1)!)))
       note('warning: there is no encryption key, so the new timeline is not encrypted');
+    if (own.length === 0 && !context.settings.allowsUnencrypted && !(await context.key()))
+      rejectIfEncrypted(catalog.backups, context.owner, context.destination.label);
     return begin(context, catalog, discontinuities);
   }
 }

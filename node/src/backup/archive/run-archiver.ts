@@ -100,7 +100,8 @@ async function withArchiver<T>(
       receipt = new Receipt();
       return save(access, destination, {
         reason: 'archive',
-        settings: options.backup,
+        // The timeline decides about encryption, and must not be left without base backups.
+        settings: isOnDemand ? options.backup : { ...options.backup, allowsUnencrypted: true },
         key: await key(),
         memberIds,
         marks,

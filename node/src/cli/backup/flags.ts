@@ -36,6 +36,11 @@ export const KEY_FILE = repeatableFlag(
   'File with 32-byte AES-256-GCM keys: raw, or one per line in hex or base64. May be repeated. The last key encrypts; all decrypt.',
 );
 
+export const ALLOW_UNENCRYPTED = boolFlag(
+  'allow-unencrypted',
+  'Without a key, write unencrypted data after an encrypted backup instead of failing.',
+);
+
 export const COMPRESSION: FlagSpec = {
   ...textFlag(
     'compression',

@@ -98,6 +98,7 @@ const OF_KIT = {
   retention: { count: 11, days: 12 },
   verifies: false,
   prunesWhenFull: true,
+  allowsUnencrypted: true,
   owner: { name: 'of-kit', namespace: 'shop' },
 };
 const OF_NODE = {

@@ -20,7 +20,7 @@ import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
 import { useNodeCredentials } from '../kubeadm/defaults.ts';
 import { hasEndpointOf } from './cluster.ts';
-import { COMPRESSION, KEY_FILE } from './flags.ts';
+import { ALLOW_UNENCRYPTED, COMPRESSION, KEY_FILE } from './flags.ts';
 
 /**
  * What the command does at the destination, which decides how much of cluster.yaml applies.
@@ -50,6 +50,10 @@ export async function settingsOf(
   const keyFiles = flags.all(KEY_FILE.name).filter((path) => path !== '');
   const name = flags.text('cluster-name') || (kit?.name ?? node?.clusterName);
   const skipsVerification = flags.isGiven('skip-verify') && flags.bool('skip-verify');
+  // On Kubernetes, the key can be absent only because the configuration has none.
+  const allowsUnencrypted =
+    Boolean(kit?.backup) ||
+    (flags.isGiven(ALLOW_UNENCRYPTED.name) && flags.bool(ALLOW_UNENCRYPTED.name));
   return {
     ...base,
     url,
@@ -57,6 +61,7 @@ export async function settingsOf(
     retention: retentionOf(flags, base.retention),
     verifies: base.verifies && !skipsVerification,
     ...(keyFiles.length > 0 && { keyFiles }),
+    ...(allowsUnencrypted && { allowsUnencrypted }),
     ...(flags.isGiven(COMPRESSION.name) && {
       compression: flags.choice(COMPRESSION.name, COMPRESSIONS),
     }),
