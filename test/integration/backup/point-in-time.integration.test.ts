@@ -137,7 +137,7 @@ describe.skipIf(versitygw === undefined)('point-in-time recovery', { timeout: TI
     expect(undecided.code).toBe(1);
     expect(undecided.stdout).toMatch(/CONFLICT +modified +app\/config/);
     expect(await values()).toEqual({ 'app/config': 'emergency', elsewhere: 'later' });
-    await succeeded(restore(...args, '--on-conflict=overwrite'));
+    await succeeded(restore(...args, '--on-conflict=overwrite', '--expired-leases=regrant'));
     expect(await values()).toEqual({ 'app/config': 'good', 'app/leased': 'v', elsewhere: 'later' });
     await eventually('both events', () => events.length === 2);
     expect(events).toEqual(['app/leased', 'app/config']);
