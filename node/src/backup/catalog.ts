@@ -215,6 +215,15 @@ export function choose(
   );
 }
 
+/** The newer backups that suit the choice, but have failed or are not verified. */
+export function unusableAfter({ backups }: Catalog, choice: Choice, chosen: Manifest): Manifest[] {
+  return backups
+    .filter((one) => isOwnedBy(one, chosen.cluster) && one.name > chosen.name && fits(one, choice))
+    .filter(
+      ({ failed, verified }) => failed !== null || (verified === null && !choice.allowUnverified),
+    );
+}
+
 /** Describes the newer backups that `choose` passed over, newest first. */
 export function skippedBackups(catalog: Catalog, choice: Choice, chosen: Manifest): string[] {
   const own = catalog.backups.filter((backup) => isOwnedBy(backup, chosen.cluster));
@@ -222,12 +231,9 @@ export function skippedBackups(catalog: Catalog, choice: Choice, chosen: Manifes
   const withoutManifest = catalog.orphans
     .filter(({ name }) => isLater(name))
     .map(({ name }) => `${backupOf(name)?.name} has no manifest, so it is unfinished or damaged`);
-  const unusable = own
-    .filter((backup) => backup.name > chosen.name && fits(backup, choice))
-    .filter(
-      ({ failed, verified }) => failed !== null || (verified === null && !choice.allowUnverified),
-    )
-    .map(({ name, failed }) => `${name} ${failed ? 'failed verification' : 'is not verified'}`);
+  const unusable = unusableAfter(catalog, choice, chosen).map(
+    ({ name, failed }) => `${name} ${failed ? 'failed verification' : 'is not verified'}`,
+  );
   return [...new Set(withoutManifest), ...unusable].sort().reverse();
 }
 

@@ -16,6 +16,7 @@ import { restoreOverCluster } from './in-place/over-cluster.ts';
 import { restoreNewCluster } from './new-cluster/new-cluster.ts';
 import { findRestorePoint, scopeOf, type RestorePoint } from './point-in-time/restore-point.ts';
 import { findUndoPoint } from './point-in-time/undo.ts';
+import { rejectSkippedWrites } from './point-in-time/unverified.ts';
 import { restorePrefix } from './prefix/restore-prefix.ts';
 import type { Operator, Outcome, RestoreRequest } from './request.ts';
 
@@ -57,6 +58,8 @@ async function selectPoint(
   const { source, choice, target } = request;
   if (target.kind === 'in-place' && target.isUndo) return findUndoPoint(source, catalog, target);
   const point = await findRestorePoint(source, catalog, choice);
+  // A restore of selected keys changes no newer value unless it is told to.
+  if (target.kind !== 'prefix') rejectSkippedWrites(catalog, choice, point);
   const other = newerUnderOtherName(catalog, choice, point.backup);
   if (other === undefined || other.content.revision <= point.revision) return point;
   const warning = `the newer backup ${other.name} has this cluster's ID, but was saved under the name ${ownerText(other.cluster)}, and is not used. Select it with --name`;

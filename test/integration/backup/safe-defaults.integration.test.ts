@@ -71,3 +71,22 @@ test(
   },
   TIMEOUT_MS,
 );
+
+test(
+  'a restore does not skip later writes because their backup is not verified yet',
+  async () => {
+    const { backUp, binnacle, succeeds, restore, directory } = await backupSite();
+    const older = await backUp('older');
+    const newer = await backUp('newer', '--skip-verify');
+    const args = ['--data-dir=fresh', '--plan'];
+    expect(await binnacle('restore', `--from=${directory}`, ...args)).toMatchObject(
+      failure(`--name=${older.name}`),
+    );
+    expect(await restore(...args, `--revision=${older.content.revision}`)).toContain(
+      `--name=${older.name}`,
+    );
+    await succeeds('backup', 'verify', directory);
+    expect(await restore(...args)).toContain(`--name=${newer.name}`);
+  },
+  TIMEOUT_MS,
+);
