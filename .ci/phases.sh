@@ -210,7 +210,7 @@ phase_simulation() {
   step npx vitest run --project slow
   ! repeats || step npm run --silent sim:search
   step npm run --silent sim -- --seed 1 --seeds $((8 * times)) --quiet
-  for profile in archive rot history; do
+  for profile in archive rot history amnesia-default; do
     step npm run --silent sim -- --profile "$profile" --seed 1 --seeds $((2 * times)) --quiet
   done
   step npm run --silent sim:mutants -- --recorded --quiet "${mutants[@]}"

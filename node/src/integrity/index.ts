@@ -16,6 +16,7 @@ export {
   withTerm,
   type StoredLog,
 } from './files/database-position.ts';
+export { OwnedFile, ownerOf, removeFile, type Owner } from './files/owned-file.ts';
 export { recoverLog } from './files/recover-log.ts';
 export { surveyDisk, surveyMembership, type DiskSurvey } from './files/disk-survey.ts';
 export {
@@ -27,7 +28,12 @@ export {
 export { HistoryCheck } from './history/history-check.ts';
 export { LandmarkFile } from './history/landmark-file.ts';
 export { jsonFromLandmarks, landmarksFromJson, type Landmark } from './history/landmarks.ts';
-export { readSmallFile, writeSmallFile } from './history/small-file.ts';
 export { membersOnDisk } from './stale-disk-check/known-members.ts';
+export {
+  readLostState,
+  saveLostState,
+  type LostState,
+} from './stale-disk-check/lost-state-file.ts';
+export { PeerPositions, PositionFile } from './stale-disk-check/peer-positions.ts';
 export { jsonFromPeerReport, peerReportFromJson } from './stale-disk-check/peer-report-json.ts';
 export { StaleDiskCheck, type Reply } from './stale-disk-check/stale-disk-check.ts';

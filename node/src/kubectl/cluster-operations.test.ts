@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { stateFinding } from '../status/finding.ts';
 import { memberNotes } from '../status/member-notes.ts';
 import { endpointOf, seen } from '../status/testing.ts';
 import { makeBackupOf, showStatusOf } from './cluster-operations.ts';
@@ -6,12 +7,16 @@ import { Kubectl } from './kubectl.ts';
 import { terminal } from './screen.ts';
 
 /** Three Ready pods, of which `responding` appear in the output of `binnacle doctor`. */
-function kubectlWith(replicas: number, responding: readonly number[]): Kubectl {
+function kubectlWith(
+  replicas: number,
+  responding: readonly number[],
+  more: object[] = [],
+): Kubectl {
   const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
   const items = [1, 2, 3].map((i) => ({ metadata: { name: `m${i}` }, spec: {}, status }));
   const outputOf = (args: readonly string[]): object | undefined => {
     if (args.includes('doctor'))
-      return memberNotes(seen({ endpoints: responding.map((i) => endpointOf(i)) }));
+      return [...more, ...memberNotes(seen({ endpoints: responding.map((i) => endpointOf(i)) }))];
     if (args.includes('-l')) return { items: args[1] === 'pods' ? items : [] };
     if (args[1] === 'statefulset')
       return { metadata: {}, spec: { replicas, template: { spec: { containers: [] } } } };
@@ -33,6 +38,14 @@ test.each([
   const screen = { ...terminal, color: false, line: (line = '') => void lines.push(line) };
   expect(await showStatusOf(target, screen)).toBe(code);
   expect(lines.join('\n')).toMatch(text);
+});
+
+test('status shows why a member that has lost state waits, and how to continue', async () => {
+  const lines: string[] = [];
+  const kubectl = kubectlWith(3, [1], [stateFinding('m2', 'stale-disk', 'waiting for m3')]);
+  const screen = { ...terminal, color: false, line: (line = '') => void lines.push(line) };
+  await showStatusOf({ name: 'db', kubectl, commandLine: String }, screen);
+  expect(lines.join('\n')).toMatch(/! m2 .*waiting for m3.*\n +→ .*binnacle recover/);
 });
 
 test('--secondary uses the pod of its own CronJob, and never that of the first', async () => {

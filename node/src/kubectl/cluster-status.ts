@@ -9,6 +9,7 @@ import { memberSlices, zonesOf } from '../kubernetes/failure-domains.ts';
 import type { EndpointSlice } from '../kubernetes/types.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { clientStatuses } from '../status/clients.ts';
+import { LOST_STATES } from '../status/states.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
 import { storedBackupStatus } from '../wire/backup-status.ts';
 import { gatherArchiveState } from './archive-state.ts';
@@ -22,6 +23,8 @@ import { gatherReconcilerState } from './reconciler-state.ts';
 const reported = z.object({
   severity: z.string(),
   what: z.string(),
+  advice: z.string().optional(),
+  state: z.string().optional(),
   member: z
     .object({
       name: z.string(),
@@ -78,7 +81,7 @@ export async function gatherStatus(
     members: pods
       .map((pod) => ({ ...memberRow(pod, responses), zone: zones.get(pod.metadata.name) ?? '' }))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
-    alarms: findings.flatMap(({ severity, what }) => (severity === 'critical' ? what : [])),
+    alarms: findings.filter(({ severity }) => severity === 'critical').map(alarmOf),
     policy: recordOf(storedPolicy, tls['policy.json']),
     certificateNotAfter: notAfter(Buffer.from(secret['tls.crt'] ?? '', 'base64').toString()),
     configured: jsonRecordIn(storedConfiguration, config['kit.json'] ?? ''),
@@ -103,6 +106,9 @@ async function askMembers(kubectl: Kubectl, pod: string | undefined): Promise<Re
   const { stdout } = await kubectl.tryInPod(pod, ['doctor', '--skip-hash', '-w', 'json']);
   return jsonRecordIn(z.array(reported), stdout) ?? [];
 }
+
+const alarmOf = ({ what, advice, state = '' }: Reported): string =>
+  LOST_STATES.includes(state) ? `${what}\n  → ${advice}` : what;
 
 function memberRow(
   pod: PrintedPod,

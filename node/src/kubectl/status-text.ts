@@ -81,7 +81,9 @@ function painted(line: string, { state, role }: MemberRow, color: boolean): stri
 
 function upkeepLines(model: StatusModel, now: Date): Line[] {
   const { reconciler, secondary, archive, alarms, members, clients = [] } = model;
-  const lines: Line[] = alarms.map((alarm) => [`! ${alarm}`, 'red']);
+  const lines: Line[] = alarms.flatMap((alarm) =>
+    `! ${alarm}`.split('\n').map((line): Line => [line, 'red']),
+  );
   for (const { what, advice } of placementRisks(members.filter(({ role }) => role !== 'learner')))
     lines.push([`! ${what}`, 'yellow'], [`  → ${advice}`]);
   lines.push(tlsLine(model, now));

@@ -180,6 +180,29 @@ it('rebuilds a member whose database is corrupt', async () => {
   expect(found?.text()).toBe('balance=1000');
 }, 180_000);
 
+it('shows why a member with a reverted disk waits, and how to continue', async () => {
+  const { endpoints, caFile, certFile, keyFile, members } = await status();
+  const [reverted, frozen] = members.filter(({ role }) => role === 'follower');
+  const { dataDir, name, pid } = reverted!;
+  process.kill(pid!, 'SIGSTOP');
+  fs.cpSync(dataDir, `${dataDir}-copy`, { recursive: true });
+  process.kill(pid!, 'SIGCONT');
+  const client = new Client({ endpoints, tls: { caFile, certFile, keyFile } });
+  await client.put('after the copy', '1');
+  client.close();
+  await sleep(2500); // until the member has announced its position
+  process.kill(frozen!.pid!, 'SIGSTOP');
+  process.kill(pid!, 'SIGKILL');
+  fs.renameSync(dataDir, `${dataDir}-lost`);
+  fs.renameSync(`${dataDir}-copy`, dataDir);
+  const why = new RegExp(`! ${name} .*waiting for ${frozen!.name}.*\\n  → .*binnacle recover`);
+  await expect.poll(async () => (await up('--status')).stdout).toMatch(why);
+  process.kill(frozen!.pid!, 'SIGCONT');
+  fs.rmSync(`${dataDir}-lost`, { recursive: true });
+  await until('caught up', (now) => isHealthy(now, 3));
+  await expect.poll(async () => (await up('--status')).stdout).not.toContain('binnacle recover');
+});
+
 it('scales to five and back when cluster.yaml is edited, and survives an invalid edit', async () => {
   const first = await status();
   fs.writeFileSync(join(directory, 'cluster.yaml'), 'members: many\n');

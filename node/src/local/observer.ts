@@ -1,6 +1,9 @@
 // Polls the members for their status.
 import { Client } from '../client/index.ts';
+import { readStates } from '../client/member-pages.ts';
 import { binnacleVersionIn, dataCheckIn, samplesIn } from '../client/metrics-text.ts';
+import { stateFinding, type Finding } from '../status/finding.ts';
+import { LOST_STATES } from '../status/states.ts';
 import { roleOf, type RaftRole } from '../status/member-notes.ts';
 import type { StatusResponse } from '../wire/gen/rpc.ts';
 import { accessTo, clientOptionsOf, clientUrl, peerUrl } from './member-flags.ts';
@@ -41,6 +44,7 @@ interface Reading {
 
 const CALL_TIMEOUT_MS = 5000;
 const RECONNECT_DELAY_MS = 1000;
+const STATES_TIMEOUT_MS = 900;
 
 /** Keeps one client per member, so that a login never depends on another member. */
 export class Observer {
@@ -94,6 +98,19 @@ export class Observer {
         };
       }),
     );
+  }
+
+  /** Why members that may have lost state are waiting. */
+  async lostStates(state: ClusterState): Promise<Finding[]> {
+    const { tls } = clientOptionsOf(accessTo(this.paths, state));
+    const findings = state.members.map(async (member) => {
+      const url = clientUrl(state, member);
+      const report = await readStates(url, tls, STATES_TIMEOUT_MS).catch(() => undefined);
+      return (report?.states ?? [])
+        .filter(({ code }) => LOST_STATES.includes(code))
+        .map(({ code, detail }) => stateFinding(member.name, code, detail));
+    });
+    return (await Promise.all(findings)).flat();
   }
 
   /** The names of the members that report a damaged database. */

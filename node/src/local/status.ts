@@ -34,6 +34,7 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
     await sleep(RATE_INTERVAL_MS); // a rate needs two readings
     views = await look();
   }
+  const waiting = pids.size > 0 ? await observer.lostStates(state) : [];
   observer.forget();
   const startedAt = supervisor === undefined ? undefined : run?.startedAt;
   const archive =
@@ -47,11 +48,14 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
       configuration,
       archive,
       ...(clients.length > 0 && { clients }),
+      ...(waiting.length > 0 && { waiting }),
     };
     process.stdout.write(`${JSON.stringify(status, undefined, 2)}\n`);
   } else {
     const uptimeMs = startedAt === undefined ? undefined : Date.now() - Date.parse(startedAt);
     printTable(state, views, uptimeMs, supervisor);
+    for (const { what, advice } of waiting)
+      process.stdout.write(`! ${printable(what)}\n  → ${advice}\n`);
     if (configuration !== undefined) {
       const lines = [configuration.state, ...configuration.details, ...configuration.notes];
       process.stdout.write(`cluster.yaml: ${lines.map((line) => printable(line)).join('\n  ')}\n`);

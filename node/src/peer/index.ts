@@ -17,7 +17,8 @@ export { listenAddress, type ListenAddress } from './listen-address.ts';
 export { isAllowed } from './tls-check.ts';
 export { Router } from './routing/router.ts';
 export type { DirectTransport } from './routing/deps.ts';
-export { isPacket, PacketType, type Lane } from './routing/packets.ts';
+export { DIAL_INTERVAL_MS } from './limits.ts';
+export { isPacket, PacketType, positionPacket, type Lane } from './routing/packets.ts';
 export type {
   OutgoingSnapshot,
   PeerMetrics,

@@ -21,6 +21,8 @@ export interface PeerHandlers {
   process(messages: readonly Message[], from: MemberId, lane: Lane): void;
   /** Bytes of a large message have arrived on a stream, and more must follow. */
   processPart?(from: MemberId): void;
+  /** A member that has not been removed has sent a request with this cluster's ID. */
+  called?(from: MemberId, urls: readonly string[]): void;
   /** True if the member has been permanently removed from the cluster. */
   isIdRemoved(id: MemberId): boolean;
   /**

@@ -28,7 +28,10 @@ export class PeerTransport implements DirectTransport {
   constructor(options: PeerTransportOptions) {
     this.context = newContext(options);
     this.routes = new Routes(this.context, (id, urls) => {
-      if (urls.length > 0) this.addRemote(id, urls);
+      if (urls.length > 0) {
+        this.addRemote(id, urls);
+        options.handlers.called?.(id, urls);
+      }
       return this.channels.get(id);
     });
   }

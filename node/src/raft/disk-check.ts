@@ -1,9 +1,12 @@
 // The stale-disk check. A starting member's disk may have been rolled back. The member therefore
 // assumes that it cast every vote and acknowledged every entry that its peers' reports make
-// possible. eligibility.ts explains why this is safe and live.
+// possible. It stops waiting for an unreachable peer only if there is no evidence of lost state.
+// eligibility.ts explains why this is safe and live.
 import { formatId, type MemberId } from '../base/index.ts';
 import { isBefore, type EntryId } from './entry-id.ts';
-import { reportedVoters, type PeerReport } from './peer-report.ts';
+import { acknowledgementLoss, isStranger, positionLoss } from './lost-state.ts';
+import type { PeerReport } from './peer-report.ts';
+import { Reports, type Inability } from './reports.ts';
 import type { State } from './state.ts';
 
 /**
@@ -14,15 +17,10 @@ const MIN_ABSENT_ELECTIONS = 3;
 
 /**
  * While 'collecting' reports, the replica ignores all messages. While 'catching-up', it takes part
- * in Raft, but its log may lack entries that it acknowledged.
+ * in Raft, but its log may lack entries that it acknowledged. The first evidence of lost state
+ * returns the check to 'collecting'.
  */
 export type DiskCheckPhase = 'collecting' | 'catching-up' | 'done';
-
-interface Reporter {
-  readonly report: PeerReport;
-  /** The ticks without a leader since this peer last reported that it can become one. */
-  absentTicks: number;
-}
 
 export class DiskCheck {
   /**
@@ -30,23 +28,34 @@ export class DiskCheck {
    * true, because the evidence disappears when that leader steps down.
    */
   provesLostEntries = false;
+  /** Whether a restart would find `loss`. Until then, the check does not stop collecting. */
+  isLossRecorded: boolean;
+  /** Whether every peer has responded or there has been a leader, so that no evidence is awaited. */
+  isSettled: boolean;
   private readonly state: State;
-  private readonly reporters = new Map<MemberId, Reporter>();
-  /** The peers that run etcd or an older version, or belong to another cluster. */
-  private readonly unsupported = new Set<MemberId>();
-  private readonly knownPeers: Set<MemberId>;
+  private readonly reports: Reports;
   private current: DiskCheckPhase;
+  private evidence: string | undefined;
   private waitedTicks = 0;
-  /**
-   * An entry that this member acknowledged, according to a leader's heartbeat, and no longer has.
-   */
+  /** For each peer that has not responded, the ticks in which its messages arrived. */
+  private readonly heardTicks = new Map<MemberId, Set<number>>();
+  /** The members that have contacted the only voter, which does not know them. */
+  private readonly strangers = new Set<MemberId>();
+  /** An entry that this member may have acknowledged, according to a leader, and no longer has. */
   private lost: EntryId | undefined = undefined;
+  /** Whether only a leader can show what this member has lost, because a peer cannot report. */
+  private awaitsLeader = false;
+  /** The last index of the log when it had caught up. */
+  private caughtUpIndex = 0;
 
   constructor(state: State) {
-    const { diskCheck } = state.options;
+    const { peers = [], loss } = state.options.diskCheck ?? {};
     this.state = state;
-    this.knownPeers = new Set(diskCheck?.peers);
-    this.current = diskCheck === undefined ? 'done' : 'collecting';
+    this.reports = new Reports(state, peers);
+    this.evidence = loss;
+    this.isLossRecorded = loss !== undefined;
+    this.isSettled = peers.length === 0;
+    this.current = this.isSettled ? 'done' : 'collecting';
   }
 
   get isCollecting(): boolean {
@@ -54,9 +63,23 @@ export class DiskCheck {
   }
 
   get phase(): DiskCheckPhase {
-    if (this.current === 'catching-up' && this.coversReports(this.state.log.last))
+    const { log } = this.state;
+    if (this.current === 'catching-up' && this.coversPeers(log.last) && !this.isOutsider) {
       this.current = 'done';
+      this.caughtUpIndex = log.lastIndex;
+    }
     return this.current;
+  }
+
+  /** The evidence that the member has lost state, until its disk has caught up again. */
+  get loss(): string | undefined {
+    const { log, isVoteDurable } = this.state;
+    if (this.evidence === undefined || this.phase !== 'done') return this.evidence;
+    if (isVoteDurable && log.durable >= Math.min(this.caughtUpIndex, log.lastIndex)) {
+      this.evidence = undefined;
+      this.isLossRecorded = this.provesLostEntries = false;
+    }
+    return this.evidence;
   }
 
   /** Whether the check waits for unreachable peers without a timeout. */
@@ -66,70 +89,80 @@ export class DiskCheck {
 
   /** The highest term in which this member may have voted. Undefined if no peer has reported. */
   get reportedTerm(): number | undefined {
-    if (this.reporters.size === 0) return undefined;
-    return Math.max(...this.reports.flatMap(({ term, last }) => [term, last.term]));
+    return this.reports.term;
   }
 
   /** The index that the log must reach before the member can campaign. Undefined once it has. */
   get awaitedIndex(): number | undefined {
-    if (this.isCollecting || this.covers(this.state.log.last)) return undefined;
-    const reported = [...this.reporters.values()].map((one) => {
-      const { mayBeCommitted, commitIndex } = one.report;
-      return this.isGivenUp(one) ? commitIndex : mayBeCommitted.index;
-    });
-    return Math.max(...reported, ...(this.lost === undefined ? [] : [this.lost.index]));
+    if (this.phase !== 'catching-up') return undefined;
+    return Math.max(this.reports.awaitedIndex(this.absenceTicks), this.lost?.index ?? 0);
   }
 
   /** The peers whose report is needed and has not arrived. */
   get missingPeers(): MemberId[] {
-    const { state, requiredPeers } = this;
-    // The disk may be empty, or may date from when this was the only member.
-    const everyone = new Set([...this.knownPeers, ...state.voters, ...state.learners]);
-    const wanted = requiredPeers.length > 0 ? requiredPeers : [...everyone];
-    return wanted.filter((id) => id !== state.id && !this.reporters.has(id));
+    return [...new Set([...this.reports.missingPeers, ...this.strangers])];
   }
 
   /** Whether a log that ends at `last` has every committed entry that this member acknowledged. */
   covers(last: EntryId): boolean {
-    const { lost, state } = this;
-    if (lost !== undefined && isBefore(state.log.last, lost) && isBefore(last, lost)) return false;
-    return this.phase === 'done' || (!this.isCollecting && this.coversReports(last));
+    return this.phase === 'done' || (!this.isCollecting && this.coversPeers(last));
+  }
+
+  /**
+   * Whether the replica may process a message. After a timeout, a peer that returns may have the
+   * evidence, so its report comes first. A peer that cannot be queried is admitted once it has been
+   * sending for a whole timeout.
+   */
+  admits(from: MemberId): boolean {
+    if (this.isSettled) return !this.isCollecting;
+    const { timeoutTicks, waitedTicks } = this;
+    if (timeoutTicks === undefined || this.reports.hasResponded(from)) return !this.isCollecting;
+    const heard = this.heardTicks.get(from) ?? new Set();
+    if (heard.size <= timeoutTicks) this.heardTicks.set(from, heard.add(waitedTicks));
+    return !this.isCollecting && heard.size > timeoutTicks;
   }
 
   /** @param members the members that the reporting peer knows */
   add(report: PeerReport, members: readonly MemberId[]): void {
-    const { from, isElectable } = report;
-    if (from === this.state.id) return;
-    for (const id of members) this.knownPeers.add(id);
-    const earlier = isElectable ? undefined : this.reporters.get(from);
-    this.reporters.set(from, { report, absentTicks: earlier?.absentTicks ?? 0 });
-    if (!this.provesLostEntries) this.compareAcknowledgement(report);
+    if (report.from === this.state.id) return;
+    this.reports.add(report, members);
+    this.identify(report.from);
+    const acknowledgement = acknowledgementLoss(report, this.state);
+    this.provesLostEntries ||= acknowledgement !== undefined;
+    const evidence = acknowledgement ?? positionLoss(report, this.state);
+    if (evidence !== undefined) this.addEvidence(evidence);
   }
 
-  addUnsupported(id: MemberId): void {
-    this.unsupported.add(id);
+  addUnable(id: MemberId, why: Inability): void {
+    this.reports.addUnable(id, why);
+    if (why === 'foreign') this.strangers.delete(id);
+    else this.identify(id);
+  }
+
+  /** Call when a member of this cluster, which is in no known list, contacts this one. */
+  addCaller(id: MemberId): void {
+    if (this.state.options.diskCheck === undefined || !isStranger(id, this.state)) return;
+    this.strangers.add(id);
+    this.current = 'collecting';
   }
 
   /** @param entry at least as up to date as an entry that this member acknowledged and lacks */
-  addLost(entry: EntryId): void {
-    if (this.lost === undefined || isBefore(this.lost, entry)) this.lost = entry;
+  addLost(entry: EntryId, evidence: string): void {
+    this.expect(entry);
+    if (this.current === 'done') this.current = 'catching-up';
+    this.addEvidence(evidence);
+  }
+
+  /** Call for an append, which carries the leader's own commit index. */
+  onLeader(term: number, commit: number): void {
+    if (this.awaitsLeader) this.expect({ index: commit, term });
   }
 
   tick(hasLeader: boolean): void {
-    if (this.isCollecting) this.waitedTicks++;
-    if (hasLeader || this.phase !== 'catching-up') return;
-    for (const reporter of this.reporters.values()) {
-      const wasGivenUp = this.isGivenUp(reporter);
-      reporter.absentTicks++;
-      const { from, mayBeCommitted, commitIndex } = reporter.report;
-      const { log, options } = this.state;
-      const matters = commitIndex < mayBeCommitted.index && isBefore(log.last, mayBeCommitted);
-      if (wasGivenUp || !this.isGivenUp(reporter) || !matters) continue;
-      options.logger.warn('continuing without entries that exist only on an unreachable member', {
-        'local-member-id': formatId(this.state.id),
-        'remote-peer-id': formatId(from),
-      });
-    }
+    this.isSettled ||= hasLeader;
+    if ((this.isCollecting || !this.isSettled) && this.timeoutTicks !== undefined)
+      this.waitedTicks++;
+    if (!hasLeader && this.phase === 'catching-up') this.reports.tick(this.absenceTicks);
   }
 
   /**
@@ -137,78 +170,74 @@ export class DiskCheck {
    * whether it stopped.
    */
   conclude(): boolean {
-    const { missingPeers, timeoutTicks } = this;
-    const silent = missingPeers.filter((id) => !this.unsupported.has(id));
-    if (this.isComplete) return this.finish('info', 'completed; all peers responded', silent);
-    if (timeoutTicks === undefined) return false;
-    if (silent.length === 0 && this.unsupported.size > 0)
-      return this.finish('info', 'completed; the remaining peers do not support it', silent);
-    if (this.waitedTicks <= timeoutTicks) return false;
-    const outcome =
-      'timed out; continuing without a response from every peer, so an outdated disk may go undetected';
-    return this.finish('warn', outcome, silent);
-  }
-
-  private get reports(): PeerReport[] {
-    return [...this.reporters.values()].map(({ report }) => report);
+    const { reports, evidence, timeoutTicks } = this;
+    if (this.strangers.size > 0 || (evidence !== undefined && !this.isLossRecorded)) return false;
+    if (reports.isComplete) return this.finish('completed; all peers responded');
+    if (this.state.options.diskCheck?.timeoutTicks === undefined) return false;
+    // The place of a foreign peer may belong to a member that has the lost entries.
+    const excused: Inability[] = evidence ? ['unsupported'] : ['unsupported', 'foreign'];
+    if (reports.lacksOnly(excused)) {
+      this.awaitsLeader = evidence !== undefined;
+      return this.finish('completed; the remaining peers do not support it');
+    }
+    if (timeoutTicks === undefined || this.waitedTicks <= timeoutTicks) return false;
+    return this.finish('timed out; no reachable peer has seen a later state of this disk');
   }
 
   /** Undefined if the member waits indefinitely. */
   private get timeoutTicks(): number | undefined {
-    return this.provesLostEntries ? undefined : this.state.options.diskCheck?.timeoutTicks;
+    const isInDoubt = this.evidence !== undefined || this.strangers.size > 0;
+    return isInDoubt ? undefined : this.state.options.diskCheck?.timeoutTicks;
   }
 
-  /** The other voters in the newest known configuration. */
-  private get requiredPeers(): MemberId[] {
-    let newest = reportedVoters(this.state);
-    for (const report of this.reports)
-      if (report.appliedIndex > newest.appliedIndex) newest = report;
-    return [...new Set(newest.voters)].filter((id) => id !== this.state.id);
+  /** How long the member waits for a peer's uncommitted entries. */
+  private get absenceTicks(): number {
+    const minimum = MIN_ABSENT_ELECTIONS * this.state.options.electionTicks;
+    return Math.max(this.timeoutTicks ?? Infinity, minimum);
   }
 
-  private get isComplete(): boolean {
-    const { id, voters, learners } = this.state;
-    if (this.requiredPeers.length > 0) return this.missingPeers.length === 0;
-    const isMember = voters.has(id) || learners.has(id);
-    return isMember && this.missingPeers.every((peer) => this.unsupported.has(peer));
+  /** Whether the member would elect itself, although its cluster has members that it lacks. */
+  private get isOutsider(): boolean {
+    if (this.evidence === undefined) return false;
+    return this.reports.peers.some((id) => isStranger(id, this.state));
   }
 
-  private finish(level: 'info' | 'warn', outcome: string, silent: readonly MemberId[]): true {
+  private coversPeers(last: EntryId): boolean {
+    const { lost, state } = this;
+    if (lost !== undefined && isBefore(state.log.last, lost) && isBefore(last, lost)) return false;
+    return !this.awaitsLeader && this.reports.areCoveredBy(last, this.absenceTicks);
+  }
+
+  private expect(entry: EntryId): void {
+    if (this.lost === undefined || isBefore(this.lost, entry)) this.lost = entry;
+    this.awaitsLeader = false;
+  }
+
+  /** Call when a peer has responded as a member of this cluster. */
+  private identify(id: MemberId): void {
+    if (!this.strangers.delete(id)) return;
+    this.addEvidence(`${formatId(id)} is a member of this cluster, but the disk does not know it`);
+  }
+
+  private addEvidence(evidence: string): void {
+    if (this.loss !== undefined) return;
     const { id, options } = this.state;
-    options.logger[level](`stale-disk check ${outcome}`, {
+    options.logger.error(`${formatId(id)} has lost acknowledged entries: ${evidence}`);
+    if (options.diskCheck === undefined) return;
+    this.evidence = evidence;
+    this.current = 'collecting';
+  }
+
+  private finish(outcome: string): true {
+    const { id, options } = this.state;
+    const silent = this.missingPeers.filter((peer) => !this.reports.hasResponded(peer));
+    this.isSettled ||= silent.length === 0;
+    options.logger[silent.length === 0 ? 'info' : 'warn'](`stale-disk check ${outcome}`, {
       'local-member-id': formatId(id),
       silent: silent.map(formatId),
-      ...(this.provesLostEntries && { 'had-forgotten': true }),
+      ...(this.evidence !== undefined && { 'had-forgotten': true }),
     });
     this.current = 'catching-up';
     return true;
-  }
-
-  private coversReports(last: EntryId): boolean {
-    return [...this.reporters.values()].every((reporter) => {
-      const { commitIndex, mayBeCommitted } = reporter.report;
-      if (last.index < commitIndex) return false;
-      return this.isGivenUp(reporter) || !isBefore(last, mayBeCommitted);
-    });
-  }
-
-  private isGivenUp({ absentTicks }: Reporter): boolean {
-    const { timeoutTicks } = this;
-    const minimum = MIN_ABSENT_ELECTIONS * this.state.options.electionTicks;
-    return timeoutTicks !== undefined && absentTicks >= Math.max(timeoutTicks, minimum);
-  }
-
-  private compareAcknowledgement({ from, term, acknowledged }: PeerReport): void {
-    const { id, log, options } = this.state;
-    // The leader of a later term may have overwritten the entry.
-    if (acknowledged === undefined || this.state.term > term) return;
-    const { index, term: theirs } = acknowledged;
-    const ours = log.term(index);
-    const isOther = theirs !== undefined && ours !== undefined && ours !== theirs;
-    if (index <= log.lastIndex && !isOther) return;
-    this.provesLostEntries = true;
-    options.logger.error(
-      `${formatId(id)} has lost acknowledged entries: ${formatId(from)}, the leader of term ${term}, received an acknowledgement for [logterm: ${theirs ?? 'unknown'}, index: ${index}], but the log ends at [logterm: ${log.last.term}, index: ${log.lastIndex}]`,
-    );
   }
 }

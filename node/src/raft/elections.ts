@@ -71,6 +71,13 @@ export class Elections {
     this.withdraw();
   }
 
+  /** Stops leading, campaigning and following, while the stale-disk check collects reports. */
+  suspend(): void {
+    this.withdraw();
+    this.follower.leader = NO_MEMBER;
+    this.follower.owesVote = false;
+  }
+
   /** Call for each message from the leader of the current term. */
   follow(): Follower {
     const { electionTicks, preVote } = this.state.options;

@@ -22,7 +22,7 @@ export function mayCampaign(state: State, diskCheck: DiskCheck): boolean {
   // The list of voters may be outdated until the snapshot or the membership changes are applied.
   if (state.snapshot !== undefined || log.unappliedChanges(log.committed).length > 0) return false;
   if (state.join.mayBeOutdated) return false;
-  return !gate.isBehindDatabase && diskCheck.covers(log.last);
+  return !gate.isBehindDatabase && diskCheck.phase === 'done';
 }
 
 /** @param last the candidate's last entry */

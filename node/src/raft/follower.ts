@@ -107,7 +107,8 @@ export class Follower {
     const end = index + entries.length;
     const hasNews =
       entries.length > 0 ? index >= this.verified : Math.min(commit, end) > log.committed;
-    log.merge(entries);
+    const discarded = log.merge(entries);
+    if (discarded > 0) this.logDiscarded(discarded, message);
     log.commit(Math.min(commit, end));
     this.verified = Math.max(this.verified, end);
     if (!hasNews || this.acknowledged === undefined) return this.respondToProbe(end);
@@ -118,6 +119,12 @@ export class Follower {
     const isOverdue = ++this.quietAppends % period === 0;
     if (commit !== end || isOverdue || !this.state.isVoter) this.awaited = end;
     if (isOverdue && this.sendsReceipts) this.respondToHeartbeat();
+  }
+
+  /** They were never committed, unless a member has lost state without evidence. */
+  private logDiscarded(count: number, { term, index }: Message): void {
+    const fields = { count, term, 'after-index': index };
+    this.state.options.logger.warn("discarded entries that the leader's log lacks", fields);
   }
 
   private onHeartbeat(message: Message): void {

@@ -89,12 +89,16 @@ export class Inbox {
     if (type === MessageType.MsgTimeoutNow) return elections.campaign('transfer');
     if (type === MessageType.MsgHeartbeat && commit > log.lastIndex) {
       // This member has lost entries. The stale-disk check misses that if the leader did not
-      // report.
-      this.check.addLost({ index: commit, term });
-      return this.endTerm(`expects index ${commit}, but the log ends at ${log.lastIndex}`);
+      // report. A higher term makes the leader step down, and discard its match index.
+      const evidence = `the leader of term ${term} expects index ${commit}, but the log ends at ${log.lastIndex}`;
+      this.check.addLost({ index: commit, term }, evidence);
+      return elections.enterTerm(term + 1);
     }
     // Only an append carries the leader's own commit index.
-    if (type === MessageType.MsgApp) state.join.onLeader(term, commit);
+    if (type === MessageType.MsgApp) {
+      state.join.onLeader(term, commit);
+      this.check.onLeader(term, commit);
+    }
     elections.follow().receive(message);
   }
 

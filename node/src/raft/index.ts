@@ -3,6 +3,7 @@ export { FIRST_ELECTED_TERM, excludeEachOther, mayContain, type EntryId } from '
 export type { Conflict } from './gate.ts';
 export { Log } from './log.ts';
 export type { Limits, ReplicaHost, ReplicaOptions } from './options.ts';
-export type { PeerReport } from './peer-report.ts';
+export type { DiskPosition, PeerReport } from './peer-report.ts';
 export { Replica } from './replica.ts';
+export type { Inability } from './reports.ts';
 export type { DiskWrite } from './state.ts';

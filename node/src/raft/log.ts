@@ -120,16 +120,19 @@ export class Log {
 
   /**
    * Appends a leader's entries and truncates conflicting ones. The caller has checked that the
-   * preceding entry matches.
+   * preceding entry matches. Returns the number of discarded entries.
    */
-  merge(entries: readonly Entry[]): void {
+  merge(entries: readonly Entry[]): number {
+    let discarded = 0;
     for (const entry of entries) {
       if (entry.index <= this.lastIndex) {
         if (entry.index <= this.committed || this.has(entry)) continue;
+        discarded = this.lastIndex - entry.index + 1;
         this.truncateAfter(entry.index - 1);
       }
       this.push(entry);
     }
+    return discarded;
   }
 
   commit(index: number): void {

@@ -58,6 +58,8 @@ export interface DiskCheckOptions {
   readonly peers: readonly MemberId[];
   /** How long to wait for an unreachable peer. Undefined waits indefinitely. */
   readonly timeoutTicks: number | undefined;
+  /** The evidence of lost state that the disk records. There is then no timeout. */
+  readonly loss?: string | undefined;
 }
 
 /** The cluster's members when this one joined it with an empty disk. */
@@ -76,7 +78,7 @@ export interface ReplicaOptions {
   readonly members: Members;
   /** The last entry in the database. After a crash, the log may lack it. */
   readonly stored: EntryId;
-  /** Undefined if the member has no peers to check its disk with. */
+  /** Undefined if the operator has declared this disk to be the newest. */
   readonly diskCheck: DiskCheckOptions | undefined;
   /** Set until the member has caught up after joining. */
   readonly joined?: JoinedList | undefined;

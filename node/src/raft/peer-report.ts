@@ -6,6 +6,13 @@ import type { EntryId } from './entry-id.ts';
 import type { Leader } from './leader.ts';
 import type { State } from './state.ts';
 
+/** How far a disk has come. Neither number ever decreases on an intact disk. */
+export interface DiskPosition {
+  readonly term: number;
+  /** The last entry that is both durable and committed. */
+  readonly index: number;
+}
+
 export interface PeerReport {
   readonly from: MemberId;
   /** This and `last` may not be durable yet. */
@@ -33,6 +40,8 @@ export interface PeerReport {
    * The entry's term is unknown once it has left memory.
    */
   readonly acknowledged: { readonly index: number; readonly term: number | undefined } | undefined;
+  /** The last position that the starting peer has announced, if the reporter remembers one. */
+  readonly seen?: DiskPosition | undefined;
 }
 
 /** @param leader this member's role, if it leads */
@@ -73,10 +82,13 @@ function membersOf({ snapshot, voters, learners }: State) {
 }
 
 /** The members that unapplied entries up to `upTo` add as voters or promote. */
-function addedVoters({ log }: State, upTo: number): MemberId[] {
-  return log
-    .unappliedChanges(upTo)
-    .map(({ data }) => decode(ConfChange, data))
+export function addedVoters(state: State, upTo: number): MemberId[] {
+  return pendingChanges(state, upTo)
     .filter(({ type }) => type === ConfChangeType.ConfChangeAddNode)
     .map(({ nodeId }) => nodeId);
+}
+
+/** The membership changes in the unapplied entries up to `upTo`. */
+export function pendingChanges({ log }: State, upTo: number): ConfChange[] {
+  return log.unappliedChanges(upTo).map(({ data }) => decode(ConfChange, data));
 }

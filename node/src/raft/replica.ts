@@ -9,8 +9,10 @@ import type { PeerProgress } from './feed.ts';
 import type { HistoryGate } from './gate.ts';
 import { Inbox } from './inbox.ts';
 import type { Log } from './log.ts';
+import { isOnlyVoter } from './lost-state.ts';
 import type { Members, ReplicaOptions } from './options.ts';
 import { reportOn, type PeerReport } from './peer-report.ts';
+import type { Inability } from './reports.ts';
 import { State, type DiskWrite } from './state.ts';
 
 /**
@@ -22,19 +24,13 @@ const NO_MESSAGES: readonly Message[] = [];
 
 /** The part of a replica's state that the server may read. */
 export type ReplicaStatus = Readonly<
-  Pick<State, 'id' | 'term' | 'voters' | 'learners' | 'snapshot' | 'hardState' | 'isBacklogFull'>
+  Pick<State, 'id' | 'term' | 'voters' | 'learners' | 'snapshot'> &
+    Pick<State, 'hardState' | 'diskPosition' | 'isBacklogFull'>
 >;
 
 export type DiskCheckStatus = Readonly<
-  Pick<
-    DiskCheck,
-    | 'phase'
-    | 'isCollecting'
-    | 'isIndefinite'
-    | 'provesLostEntries'
-    | 'missingPeers'
-    | 'awaitedIndex'
-  >
+  Pick<DiskCheck, 'phase' | 'isCollecting' | 'isIndefinite' | 'isSettled'> &
+    Pick<DiskCheck, 'loss' | 'isLossRecorded' | 'missingPeers' | 'awaitedIndex'>
 >;
 
 export class Replica {
@@ -81,6 +77,11 @@ export class Replica {
    */
   get isSoleLeader(): boolean {
     return this.state.isSoleVoter && this.elections.leading?.isEstablished === true;
+  }
+
+  /** Whether this member needs no other's vote, once it has applied its log. */
+  get isOnlyVoter(): boolean {
+    return isOnlyVoter(this.state);
   }
 
   /** Whether a leadership transfer or a snapshot transfer is in progress. */
@@ -189,9 +190,20 @@ export class Replica {
     this.concludeDiskCheck();
   }
 
-  /** The peer is reachable, but does not support the stale-disk check. */
-  peerCannotReport(id: MemberId): void {
-    this.check.addUnsupported(id);
+  peerCannotReport(id: MemberId, why: Inability): void {
+    this.check.addUnable(id, why);
+    this.concludeDiskCheck();
+  }
+
+  /** A member of this cluster, which is in no known list, has contacted this one. */
+  calledBy(id: MemberId): void {
+    this.check.addCaller(id);
+    this.concludeDiskCheck();
+  }
+
+  /** The disk durably records `diskCheck.loss`. */
+  lossRecorded(): void {
+    this.check.isLossRecorded = true;
     this.concludeDiskCheck();
   }
 
@@ -210,7 +222,7 @@ export class Replica {
   }
 
   receive(message: Message): void {
-    if (!this.check.isCollecting) this.inbox.receive(message);
+    if (this.check.admits(message.from)) this.inbox.receive(message);
   }
 
   /** Messages to the peer may have been lost. */
@@ -298,7 +310,9 @@ export class Replica {
 
   private concludeDiskCheck(): void {
     const { state, check, elections } = this;
-    if (!check.isCollecting || !check.conclude()) return;
+    if (!check.isCollecting) return;
+    elections.suspend();
+    if (!check.conclude()) return;
     const { reportedTerm, provesLostEntries } = check;
     if (reportedTerm === undefined) return;
     // A leader never lowers a follower's match index. If that index covers lost entries, a higher

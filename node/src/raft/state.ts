@@ -5,6 +5,7 @@ import { HistoryGate } from './gate.ts';
 import { Join } from './join.ts';
 import type { Log } from './log.ts';
 import { DEFAULT_LIMITS, type Limits, type LinkState, type ReplicaOptions } from './options.ts';
+import type { DiskPosition } from './peer-report.ts';
 import { newMessage } from './protocol.ts';
 
 /**
@@ -97,6 +98,10 @@ export class State {
 
   get isVoteDurable(): boolean {
     return this.isTermDurable && this.onDisk.vote === this.vote;
+  }
+
+  get diskPosition(): DiskPosition {
+    return { term: this.onDisk.term, index: Math.min(this.log.committed, this.log.durable) };
   }
 
   get isDiskStalled(): boolean {

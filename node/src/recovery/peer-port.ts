@@ -32,6 +32,7 @@ export interface Survey {
   readonly revision: number;
   readonly sizeBytes: number;
   readonly hasLeader: boolean;
+  readonly hasLostState?: boolean;
   /** This member's view of the membership. */
   readonly members: readonly {
     readonly id: string;

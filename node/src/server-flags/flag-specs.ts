@@ -236,7 +236,7 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       'vouch-timeout',
       'duration',
       '2s',
-      'How long a starting member waits for all peers to respond to the stale-disk check, which detects an outdated or empty disk (0s waits indefinitely).',
+      'How long a starting member waits for unreachable peers in the stale-disk check (0s waits indefinitely). A member that is known to have lost state always waits indefinitely.',
     ],
     [
       'pre-vote',

@@ -14,6 +14,8 @@ export interface DataPaths {
   readonly diverged: string;
   /** Exists while a member that has joined a cluster catches up. */
   readonly joined: string;
+  readonly lostState: string;
+  readonly peerPositions: string;
 }
 
 export function dataPaths(config: Pick<ServerConfig, 'dataDir' | 'walDir'>): DataPaths {
@@ -29,5 +31,7 @@ export function dataPaths(config: Pick<ServerConfig, 'dataDir' | 'walDir'>): Dat
     history: join(memberDir, 'history'),
     diverged: join(memberDir, 'diverged'),
     joined: join(memberDir, 'joined'),
+    lostState: join(memberDir, 'lost-state'),
+    peerPositions: join(memberDir, 'peer-positions'),
   };
 }

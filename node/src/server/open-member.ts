@@ -1,7 +1,13 @@
 // Opens a member from its data directory. Shared by real and simulated processes.
 import { join } from 'node:path';
-import { formatId, pause } from '../base/index.ts';
-import { openOrRebuild, assertNotDiverged, LandmarkFile } from '../integrity/index.ts';
+import { EtcdError, formatId, pause } from '../base/index.ts';
+import {
+  openOrRebuild,
+  assertNotDiverged,
+  LandmarkFile,
+  PositionFile,
+} from '../integrity/index.ts';
+import { FIRST_ELECTED_TERM } from '../raft/index.ts';
 import { signedTokensOf } from './member/client-identity.ts';
 import { bootstrap, type DataDirOptions } from './data-dir/open-data-dir.ts';
 import type { Bootstrapped, MemberDeps } from './member/member-deps.ts';
@@ -108,6 +114,7 @@ async function openData(
     onRemoved: end.onRemoved,
     raftLimits: options.raftLimits,
     landmarks: await LandmarkFile.open(world.disk, logger, boot),
+    positions: await PositionFile.open(world.disk, logger, boot),
     calls,
     promoteOnLeader: (leader, id) => calls.promote(leader, id),
   };
@@ -135,9 +142,13 @@ export async function publish(
   const { localId, logger } = member;
   while (!stopping()) {
     try {
+      await untilTermIsDurable(member, stopping);
       await member.caughtUp();
       await member.propose(attributesOf(member, clientUrls()));
-      await acknowledgedIfLearner(member, stopping);
+      // Scripts promote a learner as soon as it is ready. The leader counts only what is on the
+      // learner's disk, and entries are applied before they get there.
+      const announced = announceStart(member, stopping);
+      if (member.membership.isLocalLearner) await announced;
       logger.info('announced the name and client URLs of this member', {
         'local-member-id': formatId(localId),
         'cluster-id': formatId(member.membership.clusterId),
@@ -155,12 +166,23 @@ export async function publish(
 }
 
 /**
- * Scripts promote a learner as soon as it is ready. The leader counts only what is on the learner's
- * disk, and entries are applied before they get there.
+ * Client URLs in the member list prove that an empty disk has lost state. They must therefore not be
+ * published while a power failure would leave the disk empty.
+ * @throws EtcdError Timeout
  */
-async function acknowledgedIfLearner(member: Member, stopping: () => boolean): Promise<void> {
+async function untilTermIsDurable(member: Member, stopping: () => boolean): Promise<void> {
+  const { clock } = member.world;
+  const deadlineMs = clock.monotonicMs() + member.requestTimeoutMs;
+  while (member.replica.status.diskPosition.term < FIRST_ELECTED_TERM) {
+    if (stopping() || clock.monotonicMs() > deadlineMs) throw new EtcdError('Timeout');
+    await pause(clock, DURABLE_POLL_MS);
+  }
+}
+
+/** Once the disk has the entry of this start, the peers learn that no older copy of it is current. */
+async function announceStart(member: Member, stopping: () => boolean): Promise<void> {
   const { log } = member.replica;
   const index = log.committed;
-  while (member.membership.isLocalLearner && log.durable < index && !stopping())
-    await pause(member.world.clock, DURABLE_POLL_MS);
+  while (log.durable < index && !stopping()) await pause(member.world.clock, DURABLE_POLL_MS);
+  if (!stopping()) member.positions.announce();
 }

@@ -48,6 +48,7 @@ import { OwnUrls, advertisedUrls } from './tls/own-urls.ts';
 import { PeerCalls } from './peer-api/peer-calls.ts';
 import { peerEndpoints } from './peer-api/peer-endpoints.ts';
 import { newRouter } from './peer-api/routing.ts';
+import { awaitPeers } from './ports/await-peers.ts';
 import { Failover } from './ports/failover.ts';
 import { assertPortsFree } from './ports/port-check.ts';
 import { restoreEndpoints } from './restore/routes.ts';
@@ -157,12 +158,15 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
   const components = await openComponents({ ...args, onCopyReady });
   const { member, tasks, calls, metrics, transport, router, tracing, audit, lock } = components;
   await transport.listen(config.listenPeerUrls);
+  // A pod has already searched for its peers.
+  const peersHadTime = config.kubernetes === undefined ? awaitPeers(member) : undefined;
   await tasks.checkBeforeServing();
   await defragmentAtStart(member);
   const health = new HealthStatus(config.featureGates.stopGrpcServiceOnDefrag);
   const ports = clientPorts(components, args, health);
   ports.register(archiveService(member, tasks.archiving));
   await ports.start();
+  await peersHadTime;
   member.start(router);
   startup.member = member;
   startup.transport = transport;
@@ -431,6 +435,7 @@ function connectPeers(deps: TransportDeps): { transport: PeerTransport; router: 
       process: (messages, from, lane) => router.receive(messages, from, lane),
       processPart: (from) => router.receivePart(from),
       peerDown: (id) => router.peerDown(id),
+      called: (id, urls) => member.peerCalled(id, urls),
       isIdRemoved: (id) => boot.membership.isRemoved(id),
       reportUnreachable: (id) => member.reportUnreachable(id),
       proposalUnsent: (message) => member.proposalUnsent(message),

@@ -20,6 +20,9 @@ const warning = (what: string, advice: string): State => ({ severity: 'warning',
 const note = (what: string, advice: string): State => ({ severity: 'note', what, advice });
 
 const DIVERGED = 'see docs/tasks/diverged-member.md';
+const WITHOUT_QUORUM =
+  'Without a quorum, run `binnacle recover`, which continues from the newest remaining disk and gives up the writes that only the lost disks had';
+const START_OR_REMOVE = `start those members. If one is permanently lost and the others have a quorum, remove it. ${WITHOUT_QUORUM}`;
 const FREE_MEMORY =
   'delete unneeded keys, then one more key (a compaction keeps the latest deletions), and run `binnacle ctl compaction REVISION --physical`, or give the members more memory';
 
@@ -39,15 +42,15 @@ const REPORTED: Readonly<Record<ReportedCode, State>> = {
   ),
   'stale-disk-check': warning(
     'is not serving yet: its stale-disk check needs a response from every peer',
-    'start those members, or remove them if they are permanently lost. --vouch-timeout limits the wait',
+    START_OR_REMOVE,
   ),
   'stale-disk': critical(
-    'is not serving: its disk lacks entries that it acknowledged, so it needs a response from every peer',
-    'start those members, or remove them if they are permanently lost. If the others have a quorum, you can instead copy its data directory and replace this member',
+    'is not serving: its disk is empty or an older copy, so it needs a response from every peer',
+    START_OR_REMOVE,
   ),
   'missing-entries': critical(
     'does not campaign or vote for shorter logs, because its log lacks entries that may be committed',
-    `start the members that are down, which have those entries; otherwise ${DIVERGED}`,
+    `start the members that are down, which have those entries; otherwise ${DIVERGED}. ${WITHOUT_QUORUM}`,
   ),
   'history-conflict': critical(
     'ignores a peer whose history contradicts its own committed data',
@@ -151,6 +154,9 @@ export const STATES = {
     'wait for it to catch up, or run `binnacle ctl member promote ID`',
   ),
 } as const satisfies Readonly<Record<string, State>>;
+
+/** A member in these states waits until an operator acts, so `status` shows their advice too. */
+export const LOST_STATES: readonly string[] = ['stale-disk', 'missing-entries'];
 
 export type StateCode = keyof typeof STATES;
 

@@ -49,19 +49,18 @@ const member = {
   },
   history: { landmarks: () => [{ index: 2, term: 1 }] },
   stoppedPeers: { add() {}, started() {} },
-  staleDiskCheck: {
-    reportOn: () => ({
-      from: LOCAL,
-      term: 1,
-      last: { term: 1, index: 2 },
-      voters: [LOCAL],
-      mayBeCommitted: { term: 1, index: 2 },
-      commitIndex: 1,
-      isElectable: true,
-      appliedIndex: 1,
-      acknowledged: undefined,
-    }),
-  },
+  staleDiskCheck: { onPeerStarted() {} },
+  reportOn: () => ({
+    from: LOCAL,
+    term: 1,
+    last: { term: 1, index: 2 },
+    voters: [LOCAL],
+    mayBeCommitted: { term: 1, index: 2 },
+    commitIndex: 1,
+    isElectable: true,
+    appliedIndex: 1,
+    acknowledged: undefined,
+  }),
   store: {
     hashKv: async (revision: number) => {
       if (revision > 10) throw new EtcdError('FutureRev');

@@ -79,7 +79,7 @@ test('with an outdated disk it does not elect a member that lacks acknowledged w
   second.start();
   third.start();
   await eventually('the third to wait', async () =>
-    (await logOf(third, from)).includes('waiting for all peers to respond'),
+    (await logOf(third, from)).includes('waiting for a response from every peer'),
   );
   expect(await isHealthy(second)).toBe(false);
   expect(await isHealthy(third)).toBe(false);

@@ -208,7 +208,10 @@ export class SimTransport implements DirectTransport {
         );
       return false;
     }
-    if (!this.peers.has(message.from) && urls.length > 0) this.addRemote(message.from, urls);
+    if (!this.peers.has(message.from) && urls.length > 0) {
+      this.addRemote(message.from, urls);
+      member.peerCalled(message.from, urls);
+    }
     const peer = this.peers.get(message.from) ?? this.remotes.get(message.from);
     if (peer !== undefined) this.heard(peer);
     return true;

@@ -58,7 +58,8 @@ test('a disk that is known to be stale', async () => {
   for (const host of [first, second]) host.kill('process');
   first.disk.restore(image);
   first.start();
-  expect(await reaches(story, first, 'stale-disk')).toBe(`waiting for ${second.name}`);
+  const detail = await reaches(story, first, 'stale-disk');
+  expect(detail).toMatch(new RegExp(`the log ends at .*; waiting for ${second.name}$`));
 });
 
 test('a log that has lost entries of the database', async () => {

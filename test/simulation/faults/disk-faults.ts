@@ -1,6 +1,7 @@
 // Disks that fail, fill up, stall or lose data.
 import { DATA_DIR, type Host } from '../cluster/host.ts';
 import type { CorruptKind, DiskImage } from '../disk/sim-disk.ts';
+import { ANNOUNCEMENT_MS, haveSeenBeyond } from './evidence.ts';
 import type { FaultMaker, Nemesis } from './nemesis.ts';
 
 type DiskFault =
@@ -108,14 +109,24 @@ const spoilCheckpoint: FaultMaker = (fault, nemesis) => {
 };
 
 const wipe: FaultMaker = (fault, nemesis) => {
-  const host = damageable(fault, nemesis);
-  if (host === undefined) return undefined;
+  const host = nemesis.target(fault);
+  if (host?.entry === undefined) return undefined;
+  const isEvident = isOutdated(nemesis, host, host.process?.member?.localId, 0);
+  if (!nemesis.mayDamage(host, 'wipe', isEvident)) return undefined;
   host.kill('power');
   host.disk.wipe();
   nemesis.parts.observer.forgot(host.name);
+  nemesis.isDamageEvident = isEvident;
   damage(nemesis, host, fault.durationMs ?? DEFAULT_MS);
   return host.name;
 };
+
+/** A copy of a disk, with the member that ran on it and the end of its log, if one did. */
+interface Copy {
+  readonly image: DiskImage;
+  readonly id: bigint | undefined;
+  readonly lastIndex: number;
+}
 
 /**
  * Copies the disk now and restores the copy later. Sometimes uses the worst timing: writes in
@@ -125,17 +136,30 @@ const rollback: FaultMaker = (fault, nemesis) => {
   const host = nemesis.target(fault);
   if (host === undefined) return undefined;
   const { durationMs = DEFAULT_MS } = fault;
-  const image = host.disk.image();
+  const member = host.process?.member;
+  const lastIndex = member?.replica.log.lastIndex ?? 0;
+  const copy = { image: host.disk.image(), id: member?.localId, lastIndex };
   const { random, scheduler } = nemesis.parts;
-  const away = nemesis.isStrict && random.chance(0.5) ? someOthers(nemesis, host) : [];
-  for (const one of away) {
-    one.kill('process');
-    nemesis.startLater(one, durationMs);
-  }
-  scheduler.after(durationMs, () => putBack(nemesis, host, image, durationMs, away));
-  const without = away.map(({ name }) => name).join(' and ');
-  return `${host.name}: copied${without === '' ? '' : `, and ${without} away for ${durationMs} ms`}`;
+  const waitMs = nemesis.isStrict ? 0 : ANNOUNCEMENT_MS;
+  scheduler.after(waitMs, () => {
+    const isSafe = nemesis.isStrict || isOutdated(nemesis, host, copy.id, lastIndex);
+    const away = isSafe && !nemesis.isCalm && random.chance(0.5) ? someOthers(nemesis, host) : [];
+    for (const one of away) {
+      nemesis.say(`${one.name} is down for ${durationMs} ms`);
+      one.kill('process');
+      nemesis.startLater(one, durationMs);
+    }
+    scheduler.after(durationMs, () => putBack(nemesis, host, copy, waitMs + durationMs, away));
+  });
+  return `${host.name}: copied`;
 };
+
+/** Whether every peer can contradict a disk of this member that ends at `index`. */
+function isOutdated(nemesis: Nemesis, host: Host, id: bigint | undefined, index: number): boolean {
+  const peers = nemesis.memberHosts().filter((one) => one !== host);
+  if (id === undefined || nemesis.voterHosts().length < 3) return false;
+  return haveSeenBeyond(peers, id, index);
+}
 
 /** As many members as the cluster can lose, followers first. None if a member is already down. */
 function someOthers(nemesis: Nemesis, host: Host): Host[] {
@@ -149,11 +173,13 @@ function someOthers(nemesis: Nemesis, host: Host): Host[] {
 function putBack(
   nemesis: Nemesis,
   host: Host,
-  image: DiskImage,
+  { image, id, lastIndex }: Copy,
   ageMs: number,
   away: readonly Host[],
 ): void {
-  if (host.entry === undefined || !nemesis.mayDamage(host, 'rollback')) return;
+  const isEvident = isOutdated(nemesis, host, id, lastIndex);
+  if (host.entry === undefined || !nemesis.mayDamage(host, 'rollback', isEvident)) return;
+  nemesis.isDamageEvident = isEvident;
   if (away.length > 0) {
     for (const one of nemesis.memberHosts()) {
       if (one === host || away.includes(one)) continue;

@@ -22,8 +22,8 @@ import { slowDisk } from './slow-disk.ts';
 
 const RESTART_MS = 1_000;
 /**
- * Faults allowed on other members while one with --vouch-timeout=0 returns with a stale or empty
- * disk.
+ * Faults allowed on other members while one returns with a stale or empty disk, and waits for all of
+ * its peers.
  */
 const HARMLESS_WHEN_STRICT: ReadonlySet<FaultKind> = new Set<FaultKind>([
   ...([
@@ -92,6 +92,8 @@ export class Nemesis {
   private readonly refusals = new Map<string, number>();
   private calm = false;
   readonly isStrict: boolean;
+  /** Whether every peer of the damaged host has evidence of its loss. */
+  isDamageEvident = false;
 
   constructor(parts: NemesisParts) {
     this.parts = parts;
@@ -171,12 +173,12 @@ export class Nemesis {
 
   /**
    * Whether one member may lose durable data: either all others are healthy and up to date, or its
-   * stale-disk check has no timeout.
+   * stale-disk check does not time out.
    */
-  mayDamage(host: Host, kind?: FaultKind): boolean {
+  mayDamage(host: Host, kind?: FaultKind, isEvident = false): boolean {
     if (this.calm || this.damaged !== undefined) return false;
     const isAmnesia = kind === 'wipe' || kind === 'rollback';
-    if (this.isStrict && isAmnesia) return !this.parts.operator.isBusy;
+    if ((this.isStrict || isEvident) && isAmnesia) return !this.parts.operator.isBusy;
     if (this.disturbances > 0) return false;
     if (this.parts.operator.isBusy || !this.allServe() || this.voterHosts().length < 3)
       return false;
@@ -262,6 +264,7 @@ export class Nemesis {
     if (isWhole) {
       this.say(`${host.name} is whole again`);
       this.damaged = undefined;
+      this.isDamageEvident = false;
       this.refusals.delete(host.name);
       this.excused.delete(host.name);
     } else scheduler.after(200, () => this.watchDamaged());
@@ -276,7 +279,8 @@ export class Nemesis {
 
   private make(fault: PlannedFault): void {
     if (this.calm || this.parts.operator.isRestoring) return;
-    const isHarmless = this.isStrict && HARMLESS_WHEN_STRICT.has(fault.kind);
+    const isHarmless =
+      (this.isStrict || this.isDamageEvident) && HARMLESS_WHEN_STRICT.has(fault.kind);
     if (this.damaged !== undefined && !isHarmless) return;
     const text = MAKERS[fault.kind](fault, this);
     if (text === undefined) return;

@@ -211,6 +211,17 @@ export const PROFILES: readonly Profile[] = [
     sharedFlags: STRICT_VOUCHING,
   },
   {
+    name: 'amnesia-default',
+    about:
+      'the same with the default --vouch-timeout, whenever the peers have evidence of the loss',
+    // Used only when requested by name.
+    weight: 0,
+    members: [3, 3, 4, 5],
+    spareHosts: 0,
+    faults: { rollback: 4, wipe: 3, kill: 2, cut: 2, partition: 2, pause: 1, moveLeader: 1 },
+    faultEveryMs: 3_000,
+  },
+  {
     name: 'corruption',
     about: 'bit flips, zeroed, torn and misdirected pages, lost directory entries',
     weight: 2,

@@ -5,6 +5,7 @@ import { availabilityMutants } from './catalog/availability.ts';
 import { dataCheckMutants } from './catalog/data-check.ts';
 import { extensionMutants } from './catalog/extensions.ts';
 import { historyMutants } from './catalog/history.ts';
+import { lostStateMutants } from './catalog/lost-state.ts';
 import { memberListMutants } from './catalog/member-lists.ts';
 import { raftMutants } from './catalog/raft.ts';
 import { serverMutants } from './catalog/server.ts';
@@ -26,6 +27,7 @@ const GROUPS = [
   slowDiskMutants,
   historyMutants,
   memberListMutants,
+  lostStateMutants,
 ];
 
 export const MUTANTS: readonly Mutant[] = [...GROUPS.flat(), ...extensionMutants];

@@ -1,7 +1,6 @@
 // Recoveries that start from an empty disk.
 import { present, type Timer } from '../../../node/src/base/index.ts';
 import type { Host } from '../cluster/host.ts';
-import { STRICT_VOUCHING } from '../faults/profiles.ts';
 import type { PreparedRecovery, Recovery } from './interrupt.ts';
 import {
   SHORT_LOG,
@@ -64,20 +63,14 @@ export function join({ members, needsSnapshot }: Shape, before: number): Recover
 }
 
 /**
- * One of three members loses its disk, and starts again under its ID. With `--vouch-timeout=0s`,
- * it has also acknowledged writes that only the leader still has. The default timeout does not
- * promise to keep those.
+ * One of three members loses its disk, and starts again under its ID. It has acknowledged writes that
+ * only the leader still has.
  */
-export function rejoin(
-  { members, needsSnapshot }: Shape,
-  vouchTimeout: 'default' | '0s',
-  emptied: 'first' | 'last',
-): Recovery {
-  const isStrict = vouchTimeout === '0s';
+export function rejoin({ members, needsSnapshot }: Shape, emptied: 'first' | 'last'): Recovery {
   return {
     members,
     hosts: 3,
-    flags: { ...FLAGS, ...(needsSnapshot ? SHORT_LOG : {}), ...(isStrict ? STRICT_VOUCHING : {}) },
+    flags: { ...FLAGS, ...(needsSnapshot ? SHORT_LOG : {}) },
     ...(needsSnapshot ? {} : { limits: ONE_ENTRY_AT_A_TIME }),
     replacesCluster: false,
     async prepare(trial) {
@@ -88,13 +81,12 @@ export function rejoin(
       const peer = followersOf(trial).find((one) => one !== host);
       const laggingPeer = present(peer, 'there are two followers');
       const { leader } = trial;
-      if (isStrict) trial.isolate([laggingPeer]);
+      trial.isolate([laggingPeer]);
       await trial.fill(3);
       host.kill('power');
       host.disk.wipe();
       trial.forgot(host);
       setJoinFlags(trial, host);
-      if (!isStrict) return startsEmpty(trial, host);
       return meetingPeersInTurn(trial, startsEmpty(trial, host), leader, laggingPeer);
     },
   };

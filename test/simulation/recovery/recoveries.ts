@@ -12,8 +12,8 @@ const COMPACTED = { members: 3, needsSnapshot: true };
 /** The default CI run interrupts these. */
 export const RECOVERIES: Readonly<Record<string, Recovery>> = {
   'a third member joins a cluster that grew from one': join(GROWN, 2),
-  'the first member rejoins a cluster that grew from it': rejoin(GROWN, 'default', 'first'),
-  'an emptied member rejoins with --vouch-timeout=0s': rejoin(BOOTSTRAPPED, '0s', 'last'),
+  'the first member rejoins a cluster that grew from it': rejoin(GROWN, 'first'),
+  'an emptied member rejoins': rejoin(BOOTSTRAPPED, 'last'),
   'a follower installs a snapshot': installSnapshot(3),
   'a running member rebuilds its database': rebuild('damaged while running'),
   'a follower defragments': defragment(3, 'follower'),
@@ -28,9 +28,8 @@ export const RECOVERIES: Readonly<Record<string, Recovery>> = {
 export const FURTHER_RECOVERIES: Readonly<Record<string, Recovery>> = {
   'a second member joins': join(GROWN, 1),
   'a fourth member joins from a snapshot': join(COMPACTED, 3),
-  'the last member rejoins a cluster that grew from one': rejoin(GROWN, 'default', 'last'),
-  'the first member rejoins with --vouch-timeout=0s': rejoin(GROWN, '0s', 'first'),
-  'an emptied member rejoins from a snapshot': rejoin(COMPACTED, '0s', 'last'),
+  'the last member rejoins a cluster that grew from one': rejoin(GROWN, 'last'),
+  'an emptied member rejoins from a snapshot': rejoin(COMPACTED, 'last'),
   'a follower of a grown cluster installs a snapshot': installSnapshot(1),
   'a member finds damage at its start': rebuild('damaged while stopped'),
   'the operator requests a rebuild': rebuild('requested by the operator'),

@@ -77,6 +77,7 @@ function report(replica: Replica, from: MemberId, fields: Partial<PeerReport> = 
     ...fields,
   };
   replica.receiveReport(whole, whole.voters);
+  if (replica.diskCheck.loss !== undefined) replica.lossRecorded();
   return replica;
 }
 
@@ -100,7 +101,7 @@ describe('a starting member waits for', () => {
 
   test('an unreachable peer, although another runs etcd', () => {
     const replica = starting(20);
-    replica.peerCannotReport(A);
+    replica.peerCannotReport(A, 'unsupported');
     tick(replica, 19);
     expect(replica.diskCheck.isCollecting).toBe(true);
   });
@@ -198,5 +199,5 @@ test('a heartbeat that proves a loss limits votes and campaigns too', () => {
 
 test("an acknowledgement to an earlier term's leader proves no loss", () => {
   const acknowledged = { index: 5, term: 1 };
-  expect(report(starting(), A, { term: 1, acknowledged }).diskCheck.provesLostEntries).toBe(false);
+  expect(report(starting(), A, { term: 1, acknowledged }).diskCheck.loss).toBeUndefined();
 });

@@ -131,7 +131,8 @@ describe('lost entries and other histories', () => {
     const subject = await follower();
     report(subject, 2, 6, acknowledgedIndex);
     await subject.restart();
-    await subject.deliver(A, 'MsgHeartbeat', { term: 2, commit });
+    // The member records the loss before it responds again.
+    await subject.deliver(A, 'MsgHeartbeat', { term: 2, commit }, 300);
     const sent = await subject.deliver(A, 'MsgHeartbeat', { term: 2, commit });
     expect(only(sent, 'MsgAppResp', A)).toMatchObject([{ term: 3 }]);
   });

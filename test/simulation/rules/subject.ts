@@ -11,6 +11,7 @@ import {
   type MemberTransport,
 } from '../../../node/src/server/index.ts';
 import type { PeerCall, PeerResponse } from '../../../node/src/peer/index.ts';
+import { isPacket } from '../../../node/src/peer/index.ts';
 import { decode, encode } from '../../../node/src/wire/index.ts';
 import { Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
 import { hostIn, peerUrlOf } from '../cluster/directory.ts';
@@ -192,7 +193,8 @@ export class Subject {
 
   private transport(): MemberTransport {
     return {
-      send: (messages) => messages.forEach((message) => this.record(message)),
+      send: (messages) =>
+        messages.filter((one) => !isPacket(one)).forEach((one) => this.record(one)),
       sendSnapshot: async ({ message, database: chunks }) => {
         const database = await collect(chunks);
         this.record(message);

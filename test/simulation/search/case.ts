@@ -15,6 +15,7 @@ export const CHOICES = [
   'suspect',
   'tick',
   'compact',
+  'announce',
   'write',
   'read',
   'change',

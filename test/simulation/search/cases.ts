@@ -9,15 +9,17 @@ import {
   FORWARDED,
   HUNG,
   LED,
+  OUTGROWN,
   OVERTAKEN,
   PROMOTED,
+  TIMED_OUT,
   WITH_LEARNER,
   changing,
 } from './openings.ts';
 
 const THREE = { size: 3, initialSize: 3, opening: LED };
 const DEFERRING = { ...THREE, defers: true };
-const STRICT = { ...DEFERRING, isStrict: true, opening: BACKED_UP };
+const STRICT = { ...DEFERRING, check: 'strict', opening: BACKED_UP } as const;
 /** Member 4 replaces member 3. */
 const REPLACING = {
   ...DEFERRING,
@@ -228,7 +230,7 @@ const LOST_STATE: Record<string, Case> = {
   'rollback-members': {
     ...REPLACING,
     isLong: true,
-    isStrict: true,
+    check: 'strict',
     opening: [...WITH_LEARNER, [2, { kind: 'backUp' }]],
     anywhere: {},
     atRest: { rollBack: 1, change: 2, campaign: 1, cut: 2 },
@@ -237,12 +239,12 @@ const LOST_STATE: Record<string, Case> = {
   'wipe-growing': {
     ...GROWN,
     size: 3,
-    isStrict: true,
+    check: 'strict',
     changes: [['voter', 3]],
     anywhere: { cut: 1 },
     atRest: { wipe: 1, change: 1, tick: 1, campaign: 1, crash: 1 },
   },
-  'wipe-grown': { ...GROWN, isStrict: true },
+  'wipe-grown': { ...GROWN, check: 'strict' },
   'wipe-grown-unchecked': { ...GROWN, on: { wipe: [1] } },
   'wipe-shrunk-unchecked': {
     ...DEFERRING,
@@ -256,10 +258,58 @@ const LOST_STATE: Record<string, Case> = {
   },
 };
 
+const DEFAULT = { ...DEFERRING, check: 'default' } as const;
+
+/** With the default timeout, wherever a reachable peer has the evidence. */
+const DEFAULT_TIMEOUT: Record<string, Case> = {
+  'default-wipe': {
+    ...WIPED,
+    ...DEFAULT,
+    atRest: { ...WIPED.atRest, tick: 2 },
+    on: { write: [1], wipe: [2], crash: [2], tick: [2], campaign: [3] },
+  },
+  'default-rollback': {
+    ...DEFAULT,
+    opening: OUTGROWN,
+    cutOff: 1,
+    anywhere: { crash: 1, campaign: 1 },
+    atRest: { rollBack: 1, tick: 3, campaign: 1 },
+    on: { rollBack: [2], tick: [2], crash: [2, 3], campaign: [2, 3] },
+  },
+  'default-late-peer': {
+    ...DEFAULT,
+    opening: TIMED_OUT,
+    anywhere: { crash: 1, campaign: 2 },
+    atRest: { cut: 1 },
+    on: { crash: [2], campaign: [2, 3] },
+  },
+  // No intact disk may ever be taken for a stale one.
+  'default-intact': {
+    ...DEFAULT,
+    opening: FORKED,
+    anywhere: { announce: 1, crash: 1 },
+    atRest: { campaign: 1 },
+  },
+  'default-intact-writes': {
+    ...DEFAULT,
+    isLong: true,
+    opening: FORKED,
+    anywhere: { announce: 1, crash: 1 },
+    atRest: { campaign: 1, write: 1, tick: 1 },
+  },
+  'default-intact-snapshot': {
+    ...DEFAULT,
+    opening: COMPACTED,
+    anywhere: { announce: 1, crash: 1 },
+    atRest: { write: 1, campaign: 1 },
+  },
+};
+
 export const CASES: Readonly<Record<string, Case>> = {
   ...REPLICATION,
   ...DISKS,
   ...REQUESTS,
   ...MEMBERSHIP,
   ...LOST_STATE,
+  ...DEFAULT_TIMEOUT,
 };

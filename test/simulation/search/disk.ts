@@ -1,8 +1,8 @@
 // A model of a data directory.
 import type { ClusterMember } from '../../../node/src/apply/index.ts';
 import { assert } from '../../../node/src/base/index.ts';
-import type { StoredLog } from '../../../node/src/integrity/index.ts';
-import type { DiskWrite } from '../../../node/src/raft/index.ts';
+import type { LostState, StoredLog } from '../../../node/src/integrity/index.ts';
+import type { DiskPosition, DiskWrite } from '../../../node/src/raft/index.ts';
 import { HardState, type Entry } from '../../../node/src/wire/gen/raft.ts';
 import { entriesIn, idOf } from './entries.ts';
 import type { WritePart } from './events.ts';
@@ -15,6 +15,9 @@ export class ModelDisk {
   /** The applied entries. */
   database: Entry[] = [];
   joined: readonly ClusterMember[] | undefined = undefined;
+  lost: LostState | undefined = undefined;
+  /** By the peer's ID. */
+  readonly positions = new Map<number, DiskPosition>();
 
   get log(): StoredLog {
     const { hardState, entries, base } = this;

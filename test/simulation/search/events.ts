@@ -1,7 +1,7 @@
 // What can happen to one member.
 import type { ClusterMember } from '../../../node/src/apply/index.ts';
 import type { MemberId } from '../../../node/src/base/index.ts';
-import type { PeerReport } from '../../../node/src/raft/index.ts';
+import type { DiskPosition, PeerReport } from '../../../node/src/raft/index.ts';
 import { MessageType, type Message } from '../../../node/src/wire/gen/raft.ts';
 import { nameOf, type Change } from './entries.ts';
 
@@ -27,13 +27,15 @@ type CausedEvent =
       readonly report: PeerReport;
       readonly members: readonly MemberId[];
     }
-  | { readonly kind: 'sync' | 'apply' | 'sendDeferred' }
+  | { readonly kind: 'position'; readonly from: number; readonly position: DiskPosition }
+  | { readonly kind: 'sync' | 'apply' | 'sendDeferred' | 'recordLoss' }
   | { readonly kind: 'snapshotEnded'; readonly to: MemberId }
   /** The operator starts a member that has been added. */
   | { readonly kind: 'join'; readonly listing: Listing };
 
 type InjectedEvent =
   | { readonly kind: 'boot' | 'campaign' | 'suspect' | 'tick' | 'compact' | 'backUp' | 'rollBack' }
+  | { readonly kind: 'announce' }
   /** `value` is the request ID, or the index that the read must reach. */
   | { readonly kind: 'write' | 'writeLarge' | 'read'; readonly value: number }
   | { readonly kind: 'change'; readonly change: Change }
@@ -50,6 +52,7 @@ export function describeEvent(event: Event): string {
   if ('listing' in event) return `${event.kind}, with the list of index ${event.listing.index}`;
   if (event.kind === 'report')
     return `report from ${event.from}, which has committed ${event.report.commitIndex}`;
+  if (event.kind === 'position') return `position ${event.position.index} from ${event.from}`;
   if (event.kind !== 'receive') return Object.values(event).join(' ');
   const { type, from, term, index, logTerm, commit, entries, reject } = event.message;
   const kind = Object.keys(MessageType)[type];

@@ -2,6 +2,7 @@
 // and apply-effects.ts do, and checks what one member can violate alone.
 import { confStateOf } from '../../../node/src/apply/index.ts';
 import { assert, present, type MemberId } from '../../../node/src/base/index.ts';
+import { PeerPositions } from '../../../node/src/integrity/index.ts';
 import { Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
 import { ModelDisk } from './disk.ts';
 import {
@@ -86,6 +87,22 @@ export class Machine {
       caused.push([id, { kind: 'sendDeferred' }]);
     }
     if (replica.hasFinishedJoin) this.disk.joined = undefined;
+    const { loss, isLossRecorded } = replica.diskCheck;
+    if (loss === undefined) this.disk.lost = undefined;
+    else if (!isLossRecorded && !process.isRecordingLoss) {
+      process.isRecordingLoss = true;
+      caused.push([id, { kind: 'recordLoss' }]);
+    }
+  }
+
+  private positions({ replica }: Process): PeerPositions {
+    const { id: from, caused, disk } = this;
+    return new PeerPositions({
+      replica,
+      electionTicks: 1,
+      file: { set: (id, position) => disk.positions.set(Number(id), position) },
+      send: (to, position) => caused.push([Number(to), { kind: 'position', from, position }]),
+    });
   }
 
   private send(message: Message): void {
@@ -106,7 +123,8 @@ export class Machine {
       case 'receive':
         return this.receive(event.message, event.from, process);
       case 'query': {
-        const report = replica.reportOn(BigInt(event.from));
+        const seen = this.disk.positions.get(event.from);
+        const report = { ...replica.reportOn(BigInt(event.from)), seen };
         const members = process.list().map(({ id }) => id);
         const { start } = event;
         this.caused.push([event.from, { kind: 'report', from: this.id, start, report, members }]);
@@ -116,6 +134,17 @@ export class Machine {
         if (event.start !== process.start) return;
         replica.receiveReport(event.report, event.members);
         return this.query(event.members, process);
+      case 'announce':
+        return this.positions(process).announce();
+      case 'position':
+        return this.positions(process).receive(BigInt(event.from), event.position);
+      case 'recordLoss':
+        process.isRecordingLoss = false;
+        this.disk.lost = {
+          evidence: 'a report',
+          members: [...process.queried].map(Number).map((one) => clusterMember(one)),
+        };
+        return replica.lossRecorded();
       case 'sync':
         this.persist('all', process);
         return replica.finishWrite();
@@ -151,9 +180,12 @@ export class Machine {
         return;
       case 'rollBack':
         return this.replaceDisk(copyOf(present(this.backup, 'the opening makes a backup')));
-      case 'wipe':
+      case 'wipe': {
+        const empty = new ModelDisk();
         this.joined = event.listing;
-        return this.replaceDisk(new ModelDisk());
+        empty.lost = { evidence: 'it has run before', members: event.listing.members };
+        return this.replaceDisk(empty);
+      }
       case 'crash':
         this.persist(event.keeps, process);
         this.disk.recoverDatabase(event.keepsDatabase);
@@ -190,7 +222,7 @@ export class Machine {
     this.hasLostState = true;
     // A lost vote for itself elects nobody. Without the stale-disk check, any vote can be repeated.
     for (const [term, candidate] of this.votes)
-      if (candidate === BigInt(this.id) || this.setup.isStrict !== true) this.votes.delete(term);
+      if (candidate === BigInt(this.id) || this.setup.check === undefined) this.votes.delete(term);
     this.start();
   }
 

@@ -62,6 +62,21 @@ export const BACKED_UP: Opening = [
   ...LED,
   ...[1, 2, 3].map((id) => [id, { kind: 'backUp' }] as const),
 ];
+/** All have seen member 2 beyond its backup. It has since helped to commit an entry that 3 lacks. */
+export const OUTGROWN: Opening = [
+  ...BACKED_UP,
+  [1, { kind: 'write', value: 8 }],
+  [1, { kind: 'tick' }],
+  [2, { kind: 'announce' }],
+  [1, { kind: 'write', value: 9 }, to(3)],
+];
+/** In addition, member 2 has started from that backup, and has stopped waiting for its peers. */
+export const TIMED_OUT: Opening = [
+  ...OUTGROWN,
+  [2, { kind: 'rollBack' }, ({ event }) => event.kind === 'query'],
+  [2, { kind: 'tick' }],
+  [2, { kind: 'tick' }],
+];
 export const WITH_LEARNER: Opening = [...LED, ...changing(['learner', 4])];
 /** Member 4 has been promoted. */
 export const PROMOTED: Opening = [...WITH_LEARNER, [1, { kind: 'change', change: ['voter', 4] }]];

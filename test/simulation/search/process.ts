@@ -23,8 +23,11 @@ export interface Setup {
   readonly size: number;
   /** Members 1 to this bootstrap the cluster. The others start when they are added. */
   readonly initialSize: number;
-  /** As with --vouch-timeout=0s. Otherwise there is no stale-disk check, as after its timeout. */
-  readonly isStrict?: boolean | undefined;
+  /**
+   * `strict` is --vouch-timeout=0s, and `default` times out at the second tick. Without either, there
+   * is no stale-disk check, as after a timeout without evidence.
+   */
+  readonly check?: 'strict' | 'default' | undefined;
   /** Messages that are not urgent wait for an event of their own. */
   readonly defers?: boolean | undefined;
   /** Each append carries one entry, as with large values. */
@@ -45,7 +48,7 @@ export interface ProcessOptions {
 /** A large write fills an append, so it is acknowledged separately from the next. */
 const LARGE_BYTES = 1_000;
 const LIMITS = { appendBytes: LARGE_BYTES, applyBytes: LARGE_BYTES, writeBytes: 4 * LARGE_BYTES };
-const CONFIG = { forceNewCluster: false, vouchTimeoutMs: 0, heartbeatIntervalMs: 100 };
+const CONFIG = { forceNewCluster: false, heartbeatIntervalMs: 100 };
 
 const ignore = (): void => {};
 const OUTCOME = constant({ applied: ignore, failed: ignore });
@@ -85,6 +88,7 @@ export class Process implements ReplicaHost {
   writing: DiskWrite | undefined = undefined;
   applying: Entry[] | Snapshot | undefined = undefined;
   isDeferring = false;
+  isRecordingLoss = false;
   private readonly disk: ModelDisk;
   private readonly setup: Setup;
 
@@ -93,17 +97,18 @@ export class Process implements ReplicaHost {
     this.setup = setup;
     this.start = start;
     const localId = BigInt(id);
-    const { log, joined } = disk;
+    const { log, joined, lost } = disk;
     const stored = idOf(disk.database.at(-1));
     this.storedIndex = stored.index;
     const hasLog = log.hardState.term > 0;
     if (!hasLog) disk.entries = [];
     const state = hasLog
-      ? restartState({ localId, log, stored, joined, membership: this })
-      : firstStartState(plan.members, plan.isJoining);
+      ? restartState({ localId, log, stored, joined, lost, membership: this })
+      : firstStartState(plan.members, plan.isJoining, lost);
     disk.joined = state.joined;
-    const options = replicaStartOptions({ ...state, localId, membership: this }, CONFIG);
-    const diskCheck = setup.isStrict === true ? options.diskCheck : undefined;
+    const config = { ...CONFIG, vouchTimeoutMs: setup.check === 'default' ? 100 : 0 };
+    const options = replicaStartOptions({ ...state, localId, membership: this }, config);
+    const diskCheck = setup.check && options.diskCheck;
     this.peers = diskCheck?.peers ?? [];
     this.replica = new Replica({
       ...options,

@@ -11,6 +11,7 @@ import { ReadOnlyBackend, Wal, readValidSnapshots } from '../../storage/index.ts
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { dataPaths } from '../../server-flags/index.ts';
+import { readLostState } from '../stale-disk-check/lost-state-file.ts';
 
 export interface DiskSurvey {
   readonly dataDir: string;
@@ -37,6 +38,8 @@ export interface DiskSurvey {
   readonly sizeBytes: number;
   /** The cluster's members according to this disk. */
   readonly members: readonly ClusterMember[];
+  /** Whether the disk is known to be empty or an older copy. It then cannot complete a quorum. */
+  readonly hasLostState?: boolean | undefined;
 }
 
 interface SurveyDeps {
@@ -57,7 +60,8 @@ export async function surveyDisk(deps: SurveyDeps, dataDir: string): Promise<Dis
   const log = await Wal.read(world.disk, paths.walDir, newest, logger);
   const { nodeId, clusterId } = decode(Metadata, log.metadata);
   const last = log.entries.at(-1) ?? newest;
-  const stored = await surveyDatabase(deps, paths.database, { clusterId, localId: nodeId });
+  const ids = { clusterId, localId: nodeId };
+  const stored = await surveyDatabase(deps, paths.database, ids);
   return {
     dataDir,
     memberId: nodeId,
@@ -67,6 +71,7 @@ export async function surveyDisk(deps: SurveyDeps, dataDir: string): Promise<Dis
     lastIndex: last.index,
     commitIndex: Math.max(log.hardState.commit, stored.appliedIndex),
     ...stored,
+    hasLostState: (await readLostState(world.disk, paths, ids)) !== undefined,
   };
 }
 

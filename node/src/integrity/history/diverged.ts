@@ -4,6 +4,7 @@
 import { textFromUtf8, utf8FromText, type Disk } from '../../base/index.ts';
 import { Wal } from '../../storage/index.ts';
 import { dataPaths, type DataPaths, type ServerConfig } from '../../server-flags/index.ts';
+import { removeFile } from '../files/owned-file.ts';
 import { readSmallFile, writeSmallFile } from './small-file.ts';
 
 export class DivergedError extends Error {
@@ -41,11 +42,7 @@ export async function assertNotDiverged(disk: Disk, config: ServerConfig): Promi
   await forgetHistory(disk, paths);
 }
 
-/** Deletes the landmarks and the marker, for a data directory that starts a new history. */
+/** Deletes the landmarks and the markers, for a data directory that starts a new history. */
 export async function forgetHistory(disk: Disk, paths: DataPaths): Promise<void> {
-  for (const path of [paths.history, paths.diverged]) {
-    if (!(await disk.exists(path))) continue;
-    await disk.remove(path);
-    await disk.syncDirectory(paths.memberDir);
-  }
+  for (const path of [paths.history, paths.diverged, paths.lostState]) await removeFile(disk, path);
 }

@@ -8,7 +8,7 @@ import type { HistoryDeps } from '../deps.ts';
 import { DivergedError, markDiverged } from './diverged.ts';
 import { conflictText, firstConflict, landmarkOf, type Landmark } from './landmarks.ts';
 import { LostEntries } from './lost-entries.ts';
-import { earlierRunConflict, isOrigin, originOf } from './origin.ts';
+import { earlierRunConflict, isOrigin, isRestored, originOf } from './origin.ts';
 import { keysConflict } from './snapshot-keys.ts';
 
 // Durations, in election timeouts.
@@ -81,6 +81,23 @@ export class HistoryCheck {
     return recent?.reason;
   }
 
+  /**
+   * Why the peer's log says nothing about this member's: this one was restored from a snapshot, and
+   * the peer continues the cluster from before, under the same IDs.
+   * @throws Error if the peer is unreachable
+   */
+  async restoreConflictWith(peer: ClusterMember): Promise<string | undefined> {
+    const { landmarks, calls, boot } = this.deps;
+    if (!isRestored(landmarks.list)) return undefined;
+    const theirs = await calls.landmarks(peer, boot.clusterId);
+    if (this.isJustRestored && !theirs?.some(isOrigin))
+      return earlierRunConflict(this.deps, [peer]);
+    if (theirs === undefined)
+      return this.memberOf(peer.id) ? undefined : 'it is not a member of the restored cluster';
+    const conflict = firstConflict(this.landmarks(), theirs);
+    return conflict && conflictText(conflict);
+  }
+
   /** Whether the message may be passed to raft now. */
   admits(message: Message): boolean {
     const { from, term, type } = message;
@@ -119,6 +136,12 @@ export class HistoryCheck {
 
   private get isAtOrigin(): boolean {
     return this.deps.state.consistentIndex.term < FIRST_ELECTED_TERM;
+  }
+
+  /** A leader's entry in the log shows that the member has compared its origin before. */
+  private get isJustRestored(): boolean {
+    const isUnled = this.replica.log.last.term < FIRST_ELECTED_TERM;
+    return this.deps.boot.snapshotIndex > 0 && this.isAtOrigin && isUnled;
   }
 
   /**
@@ -173,10 +196,7 @@ export class HistoryCheck {
     const peer = this.memberOf(message.from);
     const theirs = peer && (await this.fetchLandmarks(peer));
     const isSnapshot = message.type === MessageType.MsgSnap;
-    // A leader's entry in the log shows that the member has passed this check before.
-    const isJustRestored =
-      boot.snapshotIndex > 0 && this.isAtOrigin && this.replica.log.last.term < FIRST_ELECTED_TERM;
-    if (isJustRestored && !theirs?.some(isOrigin)) {
+    if (this.isJustRestored && !theirs?.some(isOrigin)) {
       // The sender may have joined since, and then its URL is unknown.
       const peers = peer ? [peer] : boot.members.filter(({ id }) => id !== boot.localId);
       return earlierRunConflict(this.deps, peers).catch(() => null);

@@ -7,14 +7,24 @@ import type { HistoryDeps } from '../deps.ts';
 import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 import type { Landmark } from './landmarks.ts';
 
+interface Revised {
+  readonly revision: number;
+}
+
 /** The landmark for the data that the log starts from. Valid until a leader's entry is applied. */
-export function originOf({ store, auth }: HistoryDeps['state']): Landmark {
+export function originOf({ store, auth }: Record<'store' | 'auth', Revised>): Landmark {
   const checksum = crc32c(0, utf8FromText(`${store.revision} ${auth.revision}`));
   return { index: 0, term: 0, checksum };
 }
 
 export const isOrigin = ({ index, checksum }: Landmark): boolean =>
   index === 0 && checksum !== undefined;
+
+const EMPTY_ORIGIN = originOf({ store: { revision: 1 }, auth: { revision: 1 } });
+
+/** Whether the log is known to have started from a snapshot with data. */
+export const isRestored = (landmarks: readonly Landmark[]): boolean =>
+  landmarks.some((one) => isOrigin(one) && one.checksum !== EMPTY_ORIGIN.checksum);
 
 /**
  * Checks a restored member against a peer that does not know its origin, such as etcd. A restore

@@ -29,7 +29,7 @@ export function jsonFromPeerReport({ report, members }: PeerReportResponse): str
 /** @throws Error if the report is malformed */
 export function peerReportFromJson(text: string): PeerReportResponse {
   const parsed = objectFrom(JSON.parse(text));
-  const { voters, acknowledged } = parsed;
+  const { voters, acknowledged, seen } = parsed;
   if (!Array.isArray(voters)) throw new Error('invalid peer report: voters are missing');
   const report = {
     from: idFrom(parsed['from']),
@@ -38,6 +38,7 @@ export function peerReportFromJson(text: string): PeerReportResponse {
     voters: voters.map(idFrom),
     appliedIndex: counterFrom(parsed['appliedIndex']),
     acknowledged: acknowledged === null ? undefined : acknowledgementFrom(acknowledged),
+    ...(seen !== undefined && { seen: entryFrom(seen) }),
   };
   const members = membersFromJson(typeof parsed['members'] === 'string' ? parsed['members'] : '');
   // Versions before 0.5.0 do not send the remaining fields.

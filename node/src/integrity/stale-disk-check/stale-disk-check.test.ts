@@ -4,10 +4,11 @@ import { FakeClock } from '../../base/testing/fake-clock.ts';
 import type { ClusterMember } from '../../apply/index.ts';
 import { Log, type PeerReport } from '../../raft/index.ts';
 import { testReplica } from '../../raft/testing.ts';
-import { Message, MessageType } from '../../wire/gen/raft.ts';
+import { Entry, Message, MessageType } from '../../wire/gen/raft.ts';
 import { StaleDiskCheck, type Reply } from './stale-disk-check.ts';
 
 const LAST = { term: 2, index: 5 };
+const ETCD = { inability: 'unsupported', reason: 'it runs etcd' } as const;
 
 const memberOf = (id: MemberId): ClusterMember => ({
   id,
@@ -44,13 +45,13 @@ function setUp(timeoutMs: number, voters: MemberId[] = [1n, 2n, 3n], known = vot
   const replies = new Map<MemberId, Reply>();
   const asked: MemberId[] = [];
   const warnings: string[] = [];
+  const records: (string | undefined)[] = [];
   const logger: Logger = { ...SILENT_LOGGER, warn: (text) => void warnings.push(text) };
   const replica = testReplica(1n, voters, {
     log: new Log(LAST),
     hardState: { term: 2, vote: 0n },
     logger,
-    diskCheck:
-      known.length > 1 ? { peers: known, timeoutTicks: timeoutMs / 100 || undefined } : undefined,
+    diskCheck: { peers: known.slice(1), timeoutTicks: timeoutMs / 100 || undefined },
   });
   const vouching = new StaleDiskCheck({
     replica,
@@ -64,16 +65,18 @@ function setUp(timeoutMs: number, voters: MemberId[] = [1n, 2n, 3n], known = vot
       if (reply === undefined) throw new Error('connection refused');
       return reply;
     },
+    record: async (lost) => void records.push(lost?.evidence),
     wake() {},
   });
   const pass = async (ms: number): Promise<void> => {
     for (let passed = 0; passed < ms; passed += 100) {
       clock.advance(100);
       replica.tick();
+      vouching.tick();
       for (let i = 0; i < 10; i++) await Promise.resolve();
     }
   };
-  return { replica, vouching, replies, asked, warnings, pass };
+  return { replica, vouching, replies, asked, warnings, records, pass };
 }
 
 describe('a starting member', () => {
@@ -107,6 +110,7 @@ describe('a starting member', () => {
         member === known[current]
           ? Promise.resolve(reportOf(2n, { voters: [1n, 2n] }))
           : Promise.reject(new Error('connection refused')),
+      async record() {},
       wake() {},
     }).start();
     await Promise.resolve();
@@ -127,7 +131,7 @@ describe('a starting member', () => {
     expect(replica.diskCheck.isCollecting).toBe(true);
     await pass(200);
     expect(replica.diskCheck.isCollecting).toBe(false);
-    expect(warnings).toEqual([expect.stringContaining('without a response from every peer')]);
+    expect(warnings).toEqual([expect.stringContaining('timed out')]);
     expect(replica.status).toMatchObject({ term: 7, vote: 1n });
     expect(replica.diskCheck.phase).toBe('catching-up');
   });
@@ -135,11 +139,11 @@ describe('a starting member', () => {
   test('waits indefinitely with a timeout of 0, and logs which peers are missing', async () => {
     const { replica, vouching, replies, warnings, pass } = setUp(0);
     replies.set(2n, reportOf(2n));
-    replies.set(3n, { unsupported: 'it is etcd' });
+    replies.set(3n, ETCD);
     vouching.start();
     await pass(60_000);
     expect(replica.diskCheck.isCollecting).toBe(true);
-    expect(warnings[0]).toContain('--vouch-timeout=0');
+    expect(warnings[0]).toContain('waiting for a response from every peer');
     replies.set(3n, reportOf(3n));
     await pass(1_100);
     expect(replica.diskCheck.isCollecting).toBe(false);
@@ -147,7 +151,7 @@ describe('a starting member', () => {
 
   test('does not wait for peers without support, such as etcd', async () => {
     const { replica, vouching, replies, pass } = setUp(2_000);
-    for (const id of [2n, 3n]) replies.set(id, { unsupported: 'it is etcd' });
+    for (const id of [2n, 3n]) replies.set(id, ETCD);
     vouching.start();
     await pass(100);
     expect(replica.diskCheck.isCollecting).toBe(false);
@@ -187,17 +191,63 @@ describe('a starting member', () => {
     // A leader that steps down loses its record of acknowledgements.
     await pass(30_000);
     expect(replica.diskCheck.isCollecting).toBe(true);
-    expect(warnings[0]).toContain('add it again');
+    expect(warnings[0]).toContain('Without a quorum, run `binnacle recover`');
     replies.set(3n, reportOf(3n));
     await pass(1_100);
     expect(replica.diskCheck.isCollecting).toBe(false);
     expect(replica.status.term).toBe(3);
   });
 
+  test('that has lost state notices when the missing peer is removed', async () => {
+    const { replica, vouching, replies, records, pass } = setUp(2_000);
+    replies.set(2n, reportOf(2n, { seen: { term: 2, index: 6 } }));
+    vouching.start();
+    await pass(30_000);
+    expect(replica.diskCheck.isCollecting).toBe(true);
+    expect(records).toEqual([expect.stringContaining('at term 2 and index 6')]);
+    replies.set(2n, reportOf(2n, { voters: [1n, 2n], appliedIndex: 9 }));
+    await pass(1_100);
+    expect(replica.diskCheck.isCollecting).toBe(false);
+  });
+
+  test('that has lost state among etcd peers waits for a leader to show what it lacks', async () => {
+    const { replica, vouching, replies, pass } = setUp(2_000);
+    replies.set(2n, reportOf(2n, { seen: { term: 2, index: 6 } }));
+    replies.set(3n, ETCD);
+    vouching.start();
+    await pass(30_000);
+    expect(replica.diskCheck.phase).toBe('catching-up');
+    const append = { type: MessageType.MsgApp, from: 3n, to: 1n, term: 2, logTerm: 2, index: 5 };
+    replica.receive(Message.create({ ...append, commit: 6 }));
+    expect(replica.diskCheck.phase).toBe('catching-up');
+    const entries = [Entry.create({ term: 2, index: 6 })];
+    replica.receive(Message.create({ ...append, commit: 6, entries }));
+    expect(replica.diskCheck.phase).toBe('done');
+  });
+
+  test.each([
+    ['a member of its cluster', reportOf(2n, { voters: [1n, 2n] }), false],
+    ['etcd', ETCD, false],
+    ['unreachable', undefined, false],
+    ['not restored with it', { inability: 'foreign', reason: '' } as const, true],
+  ])('that is alone stops leading for an unknown caller that is %s', async (_, reply, resumes) => {
+    const { replica, vouching, replies, pass } = setUp(2_000, [1n], [1n]);
+    vouching.start();
+    await pass(100);
+    replica.startWrite();
+    replica.finishWrite();
+    expect(replica.isLeader).toBe(true);
+    if (reply !== undefined) replies.set(2n, reply);
+    vouching.onCaller(2n, ['http://m2']);
+    expect(replica.isLeader).toBe(false);
+    await pass(30_000);
+    expect(replica.diskCheck.phase === 'done').toBe(resumes);
+  });
+
   test('stops querying when it is stopped', async () => {
     const { vouching, asked, pass } = setUp(2_000);
     vouching.start();
-    vouching.stop();
+    await vouching.stop();
     const count = asked.length;
     await pass(5_000);
     expect(asked).toHaveLength(count);

@@ -38,6 +38,7 @@ export interface RoutedMember {
   };
   readonly preferredLeader: { readonly isAnnounced: boolean };
   readonly membership: { isRemoved(id: MemberId): boolean };
+  readonly positions: { receive(from: MemberId, position: Pick<Message, 'term' | 'index'>): void };
   readonly snapshots: {
     receive(index: number, database: AsyncIterable<Uint8Array>): Promise<unknown>;
   };

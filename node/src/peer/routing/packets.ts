@@ -12,6 +12,7 @@ export const PacketType = {
   Probe: 69,
   Ping: 70,
   Pong: 71,
+  Position: 72,
 } as const;
 
 export const isPacket = (message: Message): boolean => message.type >= PacketType.Envelope;
@@ -111,6 +112,15 @@ export function reportIn(packet: Message): LinkReport {
 export function contentOf({ process, conditions, receptions, stalled }: LinkReport): string {
   const links = receptions.map(({ from, cost, isBroken }) => `${from} ${cost} ${isBroken}`);
   return `${process} ${conditions} ${links.join()} ${stalled.join()}`;
+}
+
+/** Announces how far the sender's disk has come. */
+export function positionPacket(
+  from: MemberId,
+  to: MemberId,
+  { term, index }: Pick<Message, 'term' | 'index'>,
+): Message {
+  return Message.create({ type: PacketType.Position, from, to, term, index });
 }
 
 /** @param route every member on the path, including both ends */

@@ -38,6 +38,7 @@ function newNode(localId: bigint) {
         seesStalled: () => false,
         isWaitingFor: () => false,
       },
+      positions: { receive() {} },
       preferredLeader: { isAnnounced: false },
       membership: { isRemoved: (id) => id === 9n },
       snapshots: {

@@ -211,7 +211,7 @@ export class Router {
       const pong = sender.congestion.receive(packet, this.member.world.clock.monotonicMs());
       return pong && this.map.sendTo(sender, pong, 'stream');
     }
-    if (packet.type >= PacketType.Request) return this.calls.receive(packet, from);
+    if (packet.type >= PacketType.Request) return this.deliver(packet, from);
     const { localId, membership } = this.member;
     const route = routeIn(packet);
     const author = this.map.neighbors.get(route[0] ?? localId);
@@ -231,8 +231,15 @@ export class Router {
     // The sender has switched to a detour, so its responses on the direct link may have been lost.
     if (!author.arrivesByDetour) this.pathChanged(author.id);
     author.arrivesByDetour = true;
-    if (isPacket(message)) this.calls.receive(message, author.id);
+    if (isPacket(message)) this.deliver(message, author.id);
     else if (message.type !== MessageType.MsgSnap) this.member.receive([message]);
+  }
+
+  /** Takes a packet that has reached its destination, directly or through relays. */
+  private deliver(packet: Message, author: MemberId): void {
+    const { type, term, index } = packet;
+    if (type === PacketType.Position) this.member.positions.receive(author, { term, index });
+    else this.calls.receive(packet, author);
   }
 
   private forward(packet: Message, to: MemberId | undefined): void {

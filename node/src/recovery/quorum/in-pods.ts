@@ -311,6 +311,7 @@ function diskOf(pod: string, survey: Survey): PodDisk {
       clientUrls: [],
     })),
     generation: survey.generation,
+    hasLostState: survey.hasLostState,
   };
 }
 

@@ -50,6 +50,15 @@ test('reports writes that only the missing majority may have', () => {
   expect(unsureEntries).toBe(3);
 });
 
+test('a disk that has lost state completes no quorum while a voter is missing', () => {
+  const disks = [disk(1), disk(2), disk(3, { hasLostState: true, lastIndex: 7 })];
+  const { survivor, losses } = planRecovery(disks, false);
+  expect(survivor.name).toBe('m1');
+  expect(losses.join()).toContain('3 missing disks, including the lost data of m3');
+  const all = [...disks, ...[4, 5].map((i) => disk(i, { hasLostState: true }))];
+  expect(() => planRecovery(all, false)).toThrow(/5 of 5 voters, which is a quorum: start/);
+});
+
 test('a learner is never selected, even if it has more entries', () => {
   const members = [member(1), member(2), member(3), member(9, true)];
   const learner = disk(9, { members, lastIndex: 105 });

@@ -31,11 +31,14 @@ export function planRecovery(disks: readonly DiskSurvey[], force: boolean): Reco
         `${voters.map(({ name, id }) => name || formatId(id)).join(', ')}, or restore a backup`,
     );
   }
-  const remaining = disks.filter(isVoter).length;
+  const stale = disks.filter((disk) => isVoter(disk) && disk.hasLostState === true);
+  const remaining = disks.filter(isVoter).length - stale.length;
   const needed = Math.floor(voters.length / 2) + 1;
-  if (remaining >= needed && !force) {
+  // Members with stale disks also start once every voter responds.
+  const isComplete = voters.length > 1 && remaining + stale.length === voters.length;
+  if ((remaining >= needed || isComplete) && !force) {
     throw new Error(
-      `these disks belong to ${remaining} of ${voters.length} voters, which is a quorum: start the members normally, and no data is lost. If that is not possible, use --force to recover anyway`,
+      `these disks belong to ${disks.filter(isVoter).length} of ${voters.length} voters, which is a quorum: start the members normally, and no data is lost. If that is not possible, use --force to recover anyway`,
     );
   }
   const others = newest.filter((disk) => disk !== survivor);
@@ -86,8 +89,10 @@ function lossesOf(
   const needed = Math.floor(voters / 2) + 1;
   const absent = voters - remaining;
   if (absent >= needed) {
+    const stale = newest.filter(({ hasLostState }) => hasLostState).map(titleOf);
+    const including = stale.length === 0 ? '' : `, including the lost data of ${stale.join(', ')}`;
     losses.push(
-      `writes after index ${survivor.lastIndex} that exist only on the ${absent} missing disks; the remaining disks cannot show whether any were acknowledged`,
+      `writes after index ${survivor.lastIndex} that exist only on the ${absent} missing disks${including}; the remaining disks cannot show whether any were acknowledged`,
     );
   }
   const first = newest[0];

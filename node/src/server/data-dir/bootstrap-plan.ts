@@ -21,6 +21,7 @@ import {
 } from '../../server-flags/index.ts';
 import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 import type { Route } from '../../wire/route.ts';
+import type { Joined } from './joined-file.ts';
 
 /**
  * Sends a GET request to a peer port.
@@ -37,6 +38,8 @@ export interface BootstrapPlan {
   readonly members: readonly ClusterMember[];
   /** The members of the existing cluster, when joining. */
   readonly remotes: readonly ClusterMember[];
+  /** Whether a peer knows that a member with this ID has run, so that its state is lost. */
+  readonly hasRunBefore?: boolean;
 }
 
 /**
@@ -56,10 +59,7 @@ export async function planNewCluster(
   const responses = await Promise.all(
     otherUrls(members, local).map((url) => fetchMembers(url, get, logger, 'debug')),
   );
-  const isKnown = responses.some((running) =>
-    running?.members.some((member) => member.id === local.id && member.clientUrls.length > 0),
-  );
-  if (isKnown) {
+  if (hasRun(local.id, responses)) {
     throw new ConfigError(
       `member ${formatId(local.id)} has already been bootstrapped: the other members know it, but its data directory is empty. Attach the disk that holds its data. If the data is lost, remove the member (member remove ${formatId(local.id)}), add it again (member add), and start it with --initial-cluster-state=existing`,
     );
@@ -126,8 +126,40 @@ export async function planJoin(
     localId: self.id,
     members: matched,
     remotes: running.members,
+    hasRunBefore: hasRun(self.id, responses),
   };
 }
+
+/**
+ * Plans to continue a join that was interrupted before its first entry. The member already has its
+ * ID, so --initial-cluster need not list today's members. Undefined if no peer lists that ID at this
+ * member's address.
+ */
+export async function planResumedJoin(
+  config: ServerConfig,
+  { clusterId, localId, members }: Joined,
+  get: PeerGet,
+  logger: Logger,
+  find = findAddress,
+): Promise<BootstrapPlan | undefined> {
+  const local = members.find(({ id }) => id === localId);
+  if (!local || !(await resolveToSameUrls(config.advertisePeerUrls, local.peerUrls, find)))
+    return undefined;
+  const responses = await Promise.all(
+    otherUrls(members, local).map((url) => fetchMembers(url, get, logger, 'debug')),
+  );
+  const running = mostCommon(responses);
+  if (running?.clusterId !== clusterId || !running.members.some(({ id }) => id === localId))
+    return undefined;
+  const hasRunBefore = hasRun(localId, responses);
+  return { clusterId, localId, members: running.members, remotes: running.members, hasRunBefore };
+}
+
+/** A member publishes its client URLs when it first runs. A lagging peer may not have them yet. */
+const hasRun = (localId: MemberId, responses: readonly (RunningCluster | undefined)[]): boolean =>
+  responses.some((running) =>
+    running?.members.some(({ id, clientUrls }) => id === localId && clientUrls.length > 0),
+  );
 
 const asPlain = (url: string): string => url.replace(/^(http|unix)s:/, '$1:');
 

@@ -1,19 +1,16 @@
 // `member/joined` holds the member list that a member joined, from before its log is created until
 // the log has caught up. In between, the log and the database have only an earlier list, or none.
 import { jsonFromMembers, membersFromJson, type ClusterMember } from '../../apply/index.ts';
-import { formatId, messageOf, textFromUtf8, utf8FromText, type Disk } from '../../base/index.ts';
-import { readSmallFile, writeSmallFile } from '../../integrity/index.ts';
+import { messageOf, type Disk } from '../../base/index.ts';
+import { OwnedFile, ownerOf, removeFile, type Owner } from '../../integrity/index.ts';
 import { ConfigError, type DataPaths } from '../../server-flags/index.ts';
-import type { BootstrapPlan } from './bootstrap-plan.ts';
 
-type Owner = Pick<BootstrapPlan, 'clusterId' | 'localId'>;
+export interface Joined extends Owner {
+  readonly members: readonly ClusterMember[];
+}
 
-const headerOf = ({ clusterId, localId }: Owner): string =>
-  `member ${formatId(localId)} of cluster ${formatId(clusterId)}`;
-
-export function saveJoined(disk: Disk, paths: DataPaths, plan: BootstrapPlan): Promise<void> {
-  const text = `${headerOf(plan)}\n${jsonFromMembers(plan.members)}\n`;
-  return writeSmallFile(disk, paths.joined, utf8FromText(text));
+export function saveJoined(disk: Disk, paths: DataPaths, joined: Joined): Promise<void> {
+  return new OwnedFile(disk, paths.joined, joined).write([jsonFromMembers(joined.members)]);
 }
 
 /**
@@ -25,12 +22,9 @@ export async function readJoined(
   paths: DataPaths,
   owner: Owner,
 ): Promise<ClusterMember[] | undefined> {
-  const bytes = await readSmallFile(disk, paths.joined);
-  if (bytes === undefined) return undefined;
-  const [header = '', list = ''] = (textFromUtf8(bytes) ?? '').split('\n');
   try {
-    if (!/^member [\da-f]+ of cluster [\da-f]+$/.test(header)) throw new Error('invalid header');
-    return header === headerOf(owner) ? membersFromJson(list) : undefined;
+    const lines = await new OwnedFile(disk, paths.joined, owner).read();
+    return lines && membersFromJson(lines[0] ?? '');
   } catch (error) {
     throw new ConfigError(
       `cannot read the member list in ${paths.joined}: ${messageOf(error)}. This member may not have caught up since it joined. Make sure that the other members are running and have a leader, then delete the file and start the member again`,
@@ -38,8 +32,12 @@ export async function readJoined(
   }
 }
 
-export async function forgetJoined(disk: Disk, paths: DataPaths): Promise<void> {
-  if (!(await disk.exists(paths.joined))) return;
-  await disk.remove(paths.joined);
-  await disk.syncDirectory(paths.memberDir);
+/** The join that an earlier start began in a directory without a log, if its file is intact. */
+export async function interruptedJoin(disk: Disk, paths: DataPaths): Promise<Joined | undefined> {
+  const owner = await ownerOf(disk, paths.joined);
+  const members = owner && (await readJoined(disk, paths, owner).catch(() => undefined));
+  return members && { ...owner, members };
 }
+
+export const forgetJoined = (disk: Disk, paths: DataPaths): Promise<void> =>
+  removeFile(disk, paths.joined);

@@ -5,7 +5,7 @@ import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { Backend } from '../../storage/index.ts';
 import { jsonFromMember } from '../../apply/index.ts';
-import { writeSmallFile } from '../../integrity/index.ts';
+import { writeSmallFile } from '../../integrity/history/small-file.ts';
 import { encode } from '../../wire/index.ts';
 import { ConfChange, ConfState, Entry, EntryType, Snapshot } from '../../wire/gen/raft.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';

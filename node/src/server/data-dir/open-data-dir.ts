@@ -26,13 +26,21 @@ import {
   assertConsistent,
   assertKnownVersion,
   entryUpTo,
+  readLostState,
+  saveLostState,
   withTerm,
 } from '../../integrity/index.ts';
 import { findData } from './found-data.ts';
 import { forcedNewCluster } from './force-new-cluster.ts';
-import { planNewCluster, planJoin, type BootstrapPlan, type PeerGet } from './bootstrap-plan.ts';
+import {
+  planNewCluster,
+  planJoin,
+  planResumedJoin,
+  type BootstrapPlan,
+  type PeerGet,
+} from './bootstrap-plan.ts';
 import { rejectMisplacedData } from './misplaced-data.ts';
-import { forgetJoined, readJoined, saveJoined } from './joined-file.ts';
+import { forgetJoined, interruptedJoin, readJoined, saveJoined } from './joined-file.ts';
 import { firstStartState, restartState } from './start-state.ts';
 import { saveMissingSnapshotFile } from '../migration/snapshot-file.ts';
 import { adoptV2Store } from '../migration/v2-store.ts';
@@ -96,7 +104,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<Bootstrapped
 
 /** Creates a member that has no log, by bootstrapping a cluster or joining one. */
 async function createMember(options: BootstrapOptions, paths: DataPaths): Promise<Bootstrapped> {
-  const { config, world, logger, peerGet } = options;
+  const { config, world, logger } = options;
   const isNew = config.initialClusterState === 'new';
   if (isNew && config.forbidBootstrap) {
     throw new ConfigError(
@@ -104,14 +112,17 @@ async function createMember(options: BootstrapOptions, paths: DataPaths): Promis
     );
   }
   if (isNew) await rejectMisplacedData(world.disk, paths.dataDir, config.name);
-  const plan = isNew ? planNewCluster : planJoin;
-  const bootstrapPlan =
-    options.bootstrapPlan ?? (await plan(config, await options.initialCluster(), peerGet, logger));
+  const bootstrapPlan = options.bootstrapPlan ?? (await planStart(options, paths));
   const metadata = encode(Metadata, {
     nodeId: bootstrapPlan.localId,
     clusterId: bootstrapPlan.clusterId,
   });
-  // This precedes the log, so that no restart finds a log without the list that belongs to it.
+  // These precede the log, so that no restart finds a log without the files that belong to it.
+  if (bootstrapPlan.hasRunBefore === true) {
+    const evidence = 'its data directory was empty, but the other members know that it has run';
+    await saveLostState(world.disk, paths, bootstrapPlan, { ...bootstrapPlan, evidence });
+  }
+  const lost = await readLostState(world.disk, paths, bootstrapPlan);
   if (isNew) await forgetJoined(world.disk, paths);
   else await saveJoined(world.disk, paths, bootstrapPlan);
   const opened = await openStores(options, paths, bootstrapPlan);
@@ -127,12 +138,22 @@ async function createMember(options: BootstrapOptions, paths: DataPaths): Promis
     localId: bootstrapPlan.localId,
     wal,
     logConfirmed: Promise.resolve(),
-    ...firstStartState(bootstrapPlan.members, !isNew),
+    ...firstStartState(bootstrapPlan.members, !isNew, lost),
     snapshotIndex: 0,
     appliedTerm: 0,
     peers: isNew ? bootstrapPlan.members : [],
     remotes: bootstrapPlan.remotes,
   };
+}
+
+async function planStart(options: BootstrapOptions, paths: DataPaths): Promise<BootstrapPlan> {
+  const { config, world, logger, peerGet } = options;
+  const initialCluster = await options.initialCluster();
+  if (config.initialClusterState === 'new')
+    return planNewCluster(config, initialCluster, peerGet, logger);
+  const earlier = await interruptedJoin(world.disk, paths);
+  const resumed = earlier && (await planResumedJoin(config, earlier, peerGet, logger));
+  return resumed ?? planJoin(config, initialCluster, peerGet, logger);
 }
 
 /** Reopens a member from its log. */
@@ -173,7 +194,8 @@ async function restart(options: BootstrapOptions, paths: DataPaths): Promise<Boo
   // A forced start accepts the log's term, even if the database has another.
   const stored = isForced ? entryUpTo(log, position.index) : position;
   const joined = await readJoined(world.disk, paths, { clusterId, localId: nodeId });
-  const start = restartState({ localId: nodeId, log, stored, membership, joined });
+  const lost = await readLostState(world.disk, paths, { clusterId, localId: nodeId });
+  const start = restartState({ localId: nodeId, log, stored, membership, joined, lost });
   if (start.joined === undefined) await forgetJoined(world.disk, paths);
   logger.info(
     config.forceNewCluster ? 'restarting as the only member' : 'restarting from the data directory',

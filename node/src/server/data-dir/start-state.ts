@@ -2,7 +2,13 @@
 // the exhaustive search runs them too.
 import { confStateOf, type ClusterMember } from '../../apply/index.ts';
 import type { MemberId } from '../../base/index.ts';
-import { entryUpTo, membersOnDisk, recoverLog, type StoredLog } from '../../integrity/index.ts';
+import {
+  entryUpTo,
+  membersOnDisk,
+  recoverLog,
+  type LostState,
+  type StoredLog,
+} from '../../integrity/index.ts';
 import { Log, type EntryId, type ReplicaOptions } from '../../raft/index.ts';
 import type { ServerConfig } from '../../server-flags/index.ts';
 import { HardState } from '../../wire/gen/raft.ts';
@@ -24,6 +30,8 @@ export interface StartState {
   readonly members: readonly ClusterMember[];
   /** The list that the member joined, if it may not have caught up since. */
   readonly joined: readonly ClusterMember[] | undefined;
+  /** The evidence that the member has lost state, if it has not caught up since. */
+  readonly loss: string | undefined;
 }
 
 export interface DiskContents {
@@ -32,10 +40,15 @@ export interface DiskContents {
   readonly stored: EntryId;
   readonly membership: AppliedMembers;
   readonly joined: readonly ClusterMember[] | undefined;
+  readonly lost?: LostState | undefined;
 }
 
 /** For a member without a log, which bootstraps a cluster of `members` or joins one. */
-export function firstStartState(members: readonly ClusterMember[], isJoining: boolean): StartState {
+export function firstStartState(
+  members: readonly ClusterMember[],
+  isJoining: boolean,
+  lost?: LostState,
+): StartState {
   return {
     log: new Log(),
     hardState: HardState.create(),
@@ -43,11 +56,12 @@ export function firstStartState(members: readonly ClusterMember[], isJoining: bo
     appliedIndex: 0,
     members,
     joined: isJoining ? members : undefined,
+    loss: lost?.evidence,
   };
 }
 
 export function restartState(disk: DiskContents): StartState {
-  const { stored, membership } = disk;
+  const { stored, membership, lost } = disk;
   const log = recoverLog(disk.log, stored);
   const { hardState } = log;
   const appliedIndex = Math.min(stored.index, hardState.commit);
@@ -58,10 +72,13 @@ export function restartState(disk: DiskContents): StartState {
     stored,
     appliedIndex,
     members: [
-      ...(joined ?? []).filter(({ id }) => !membership.isRemoved(id)),
+      ...[...(joined ?? []), ...(lost?.members ?? [])].filter(
+        ({ id }) => !membership.isRemoved(id),
+      ),
       ...membersOnDisk(membership.list(), stored.index, log),
     ],
     joined,
+    loss: lost?.evidence,
   };
 }
 
@@ -84,7 +101,7 @@ export function replicaStartOptions(
   ReplicaOptions,
   'id' | 'log' | 'hardState' | 'members' | 'stored' | 'diskCheck' | 'joined'
 > {
-  const { localId, membership, joined } = start;
+  const { localId, membership, joined, loss } = start;
   const { heartbeatIntervalMs, vouchTimeoutMs } = config;
   const peers = start.members.map(({ id }) => id).filter((id) => id !== localId);
   const timeoutTicks =
@@ -95,8 +112,7 @@ export function replicaStartOptions(
     hardState: start.hardState,
     members: confStateOf(membership.list()),
     stored: start.stored,
-    // A single member, including one forced by --force-new-cluster, has no peers to check with.
-    diskCheck: config.forceNewCluster || peers.length === 0 ? undefined : { peers, timeoutTicks },
+    diskCheck: config.forceNewCluster ? undefined : { peers, timeoutTicks, loss },
     joined: joined && { ...confStateOf(joined), applied: membership },
   };
 }

@@ -1,6 +1,13 @@
 // Creates a member's replica, and the components around it, from the flags and the data directory.
-import { StaleDiskCheck } from '../../integrity/index.ts';
+import {
+  PeerPositions,
+  StaleDiskCheck,
+  removeFile,
+  saveLostState,
+  type HistoryCheck,
+} from '../../integrity/index.ts';
 import { Timekeeper, type LeaseClock, type TimekeeperDeps } from '../../lease/index.ts';
+import { positionPacket } from '../../peer/index.ts';
 import { Replica, type ReplicaHost } from '../../raft/index.ts';
 import type { BackendSnapshot } from '../../storage/index.ts';
 import type { ConfState } from '../../wire/gen/raft.ts';
@@ -30,9 +37,13 @@ interface Owner {
   readonly requestTimeoutMs: number;
   readonly peers: Peers;
   readonly catchUp: CatchUp;
+  readonly history: HistoryCheck;
   readonly reconfiguration: Reconfiguration;
   databaseCopy(): Promise<BackendSnapshot>;
 }
+
+const electionTicksOf = (config: MemberDeps['config']): number =>
+  Math.floor(config.electionTimeoutMs / config.heartbeatIntervalMs);
 
 export function newReplica(
   { config, world, logger, boot, raftLimits }: MemberDeps,
@@ -40,7 +51,7 @@ export function newReplica(
 ): Replica {
   const replica = new Replica({
     ...replicaStartOptions(boot, config),
-    electionTicks: Math.floor(config.electionTimeoutMs / config.heartbeatIntervalMs),
+    electionTicks: electionTicksOf(config),
     preVote: config.preVote,
     limits: raftLimits,
     random: world.random,
@@ -54,18 +65,38 @@ export function newReplica(
 
 export function newStaleDiskCheck(
   deps: MemberDeps,
-  replica: Replica,
+  member: Pick<Owner, 'replica' | 'history'>,
   wake: () => void,
 ): StaleDiskCheck {
-  const { config, boot, world, logger, state } = deps;
+  const { config, boot, world, logger, state, calls } = deps;
   return new StaleDiskCheck({
-    replica,
+    replica: member.replica,
     logger,
     clock: world.clock,
     electionTimeoutMs: config.electionTimeoutMs,
     members: () => [...boot.members, ...state.membership.list()],
-    fetchReport: (peer) => deps.calls.peerReport(peer, boot.clusterId, boot.localId),
+    async fetchReport(peer) {
+      const reply = await calls.peerReport(peer, boot.clusterId, boot.localId);
+      const reason = await member.history.restoreConflictWith(peer);
+      return reason === undefined ? reply : { inability: 'foreign', reason };
+    },
+    record: (lost) =>
+      lost === undefined
+        ? removeFile(world.disk, boot.paths.lostState)
+        : saveLostState(world.disk, boot.paths, boot, lost),
     wake,
+  });
+}
+
+export function newPeerPositions(
+  { config, boot, positions }: MemberDeps,
+  { replica, peers }: Pick<Owner, 'replica' | 'peers'>,
+): PeerPositions {
+  return new PeerPositions({
+    replica,
+    file: positions,
+    electionTicks: electionTicksOf(config),
+    send: (to, position) => peers.transport?.send([positionPacket(boot.localId, to, position)]),
   });
 }
 

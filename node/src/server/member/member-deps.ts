@@ -8,7 +8,7 @@ import type { ServerConfig } from '../../server-flags/index.ts';
 import type { StartState } from '../data-dir/start-state.ts';
 import type { MemberObservers } from './observers.ts';
 import type { StateMachine } from './state-machine.ts';
-import type { LandmarkFile, OpenedFiles } from '../../integrity/index.ts';
+import type { LandmarkFile, OpenedFiles, PositionFile } from '../../integrity/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 
 /** What `data-dir/open-data-dir.ts` loaded from disk or created. */
@@ -43,6 +43,7 @@ export interface MemberDeps {
   /** Called when the member has been removed from the cluster and the process should exit. */
   readonly onRemoved: () => void;
   readonly landmarks: LandmarkFile;
+  readonly positions: PositionFile;
   readonly raftLimits?: Partial<Limits> | undefined;
   readonly calls: Pick<PeerCalls, 'get' | 'peerReport' | 'landmarks' | 'hashKv'>;
   /** Forwards a learner promotion to the leader's peer port. */

@@ -19,9 +19,9 @@ import {
 } from '../../apply/index.ts';
 import { ANONYMOUS, type Identity } from '../../auth/index.ts';
 import type { ServerConfig } from '../../server-flags/index.ts';
-import { HistoryCheck, type StaleDiskCheck } from '../../integrity/index.ts';
+import { HistoryCheck, type PeerPositions, type StaleDiskCheck } from '../../integrity/index.ts';
 import type { Timekeeper } from '../../lease/index.ts';
-import type { Replica } from '../../raft/index.ts';
+import type { PeerReport, Replica } from '../../raft/index.ts';
 import type { BackendSnapshot } from '../../storage/index.ts';
 import { WatchHub } from '../../watch/index.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
@@ -34,6 +34,7 @@ import { ApplyWait } from './apply-wait.ts';
 import { CatchUp } from './catch-up.ts';
 import { accessOf } from './client-identity.ts';
 import {
+  newPeerPositions,
   newProgress,
   newProposer,
   newReads,
@@ -101,6 +102,7 @@ export class Member implements MemberApi {
   readonly slowLeader: SlowLeader;
   readonly leaderWatch: LeaderWatch;
   readonly staleDiskCheck: StaleDiskCheck;
+  readonly positions: PeerPositions;
   readonly history: HistoryCheck;
   readonly stoppedPeers: StoppedPeers = new StoppedPeers(this);
   private readonly contact: QuorumContact;
@@ -158,7 +160,8 @@ export class Member implements MemberApi {
     this.leadership = new Leadership(this, wake);
     this.contact = new QuorumContact({ config, clock, replica, reads: this.reads });
     this.timekeeper = newTimekeeper(deps, this, leaseClock);
-    this.staleDiskCheck = newStaleDiskCheck(deps, replica, wake);
+    this.staleDiskCheck = newStaleDiskCheck(deps, this, wake);
+    this.positions = newPeerPositions(deps, this);
     this.history = new HistoryCheck(deps, replica, (held) => this.receive(held));
     state.appliedIndex = boot.appliedIndex;
     state.appliedTerm = boot.appliedTerm;
@@ -169,8 +172,8 @@ export class Member implements MemberApi {
   start(transport: MemberTransport): void {
     this.peers.connect(transport);
     this.loop.ticker.start();
-    this.staleDiskCheck.start();
     this.history.start();
+    this.staleDiskCheck.start();
     this.loop.driver.wake();
   }
 
@@ -185,12 +188,12 @@ export class Member implements MemberApi {
   private async halt(): Promise<void> {
     this.stopping = true;
     this.loop.ticker.stop();
-    this.staleDiskCheck.stop();
     this.proposer.stop();
     this.reads.stop();
     this.waiters.stop();
     this.leaderWatch.stop();
-    await Promise.all([this.history.stop(), this.loop.driver.stop()]);
+    await Promise.all([this.staleDiskCheck.stop(), this.history.stop(), this.loop.driver.stop()]);
+    await this.deps.positions.idle();
     await this.snapshots.idle();
     await this.state.store.close();
     await this.state.backend.close();
@@ -216,6 +219,16 @@ export class Member implements MemberApi {
   peerDown(id: MemberId): void {
     if (!this.stopping) this.replica.peerDown(id);
     this.loop.driver.wake();
+  }
+
+  /** Called when a peer connects with this cluster's ID. */
+  peerCalled(id: MemberId, peerUrls: readonly string[]): void {
+    if (this.membership.get(id) === undefined) this.staleDiskCheck.onCaller(id, peerUrls);
+  }
+
+  /** For the stale-disk check of a starting peer. */
+  reportOn(id: MemberId): PeerReport {
+    return { ...this.replica.reportOn(id), seen: this.deps.positions.get(id) };
   }
 
   reportSnapshot(id: MemberId, ok: boolean): void {

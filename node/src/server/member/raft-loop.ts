@@ -1,7 +1,7 @@
 // Feeds a member's replica with messages, ticks and requests, and passes what it produces to the
 // peers, the state machine and the snapshots. `ReplicaDriver` decides when each of these runs.
 import { NO_MEMBER, durationText, messageOf, type MemberId } from '../../base/index.ts';
-import type { HistoryCheck } from '../../integrity/index.ts';
+import type { HistoryCheck, PeerPositions, StaleDiskCheck } from '../../integrity/index.ts';
 import { LeaseClock, type Timekeeper } from '../../lease/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import { MessageType, type Message } from '../../wire/gen/raft.ts';
@@ -30,6 +30,8 @@ interface DrivenMember {
   readonly reads: LinearizableReads;
   readonly snapshots: Snapshots;
   readonly history: HistoryCheck;
+  readonly staleDiskCheck: StaleDiskCheck;
+  readonly positions: PeerPositions;
   readonly leadership: Leadership;
   readonly leaderWatch: LeaderWatch;
   readonly slowLeader: SlowLeader;
@@ -130,6 +132,8 @@ export class RaftLoop {
     preferredLeader.tick();
     proposer.tick();
     reads.tick();
+    this.member.staleDiskCheck.tick();
+    this.member.positions.tick();
     this.driver.run();
     if (replica.hasFinishedJoin && !this.hasForgottenJoin) this.forgetJoin();
   }

@@ -83,12 +83,14 @@ export class PeerCalls {
   async peerReport(member: ClusterMember, clusterId: ClusterId, about: MemberId): Promise<Reply> {
     const request = { ...PROBE, suffix: formatId(about) };
     const response = await this.call(PEER_ROUTES.peerReport, member.peerUrls, request);
-    if (response.status === 404)
-      return { unsupported: 'the peer runs etcd or an older version of Binnacle' };
+    if (response.status === 404) return { inability: 'unsupported', reason: 'it runs etcd' };
     const text = successText(response);
     const peerClusterId = clusterIdTextOf(response);
     if (parseId(peerClusterId) !== clusterId)
-      return { unsupported: `the peer belongs to a different cluster, ${peerClusterId}` };
+      return {
+        inability: 'foreign',
+        reason: `it belongs to a different cluster, ${peerClusterId}`,
+      };
     return peerReportFromJson(text);
   }
 

@@ -101,9 +101,10 @@ function peerReport(member: Member, path: string): EndpointResponse {
   const about = parseId(path.slice(PEER_ROUTES.peerReport.path.length));
   if (about === undefined) return plain(400, `${path} does not end in a valid member ID\n`);
   member.stoppedPeers.started(about);
+  member.staleDiskCheck.onPeerStarted(about);
   return json(
     jsonFromPeerReport({
-      report: member.staleDiskCheck.reportOn(about),
+      report: member.reportOn(about),
       members: member.membership.list(),
     }),
   );

@@ -86,6 +86,7 @@ async function survey({ member, boot }: RestoreDeps): Promise<unknown> {
     revision: store.revision,
     sizeBytes: member.stored().sizeBytes,
     hasLeader: member.leader !== NO_MEMBER,
+    hasLostState: member.replica.diskCheck.loss !== undefined,
     members: membership.list().map(({ id, name, isLearner }) => ({
       id: formatId(id),
       name,

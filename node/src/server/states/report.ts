@@ -39,7 +39,8 @@ function raftState(member: Member): ReportedState | undefined {
   const waiting = staleDiskCheck.waiting;
   if (waiting !== undefined) {
     const detail = `waiting for ${namesOf(member, waiting.peers) || 'its peers'}`;
-    return { code: waiting.isStale ? 'stale-disk' : 'stale-disk-check', detail };
+    if (waiting.loss === undefined) return { code: 'stale-disk-check', detail };
+    return { code: 'stale-disk', detail: `${waiting.loss}; ${detail}` };
   }
   if (snapshots.isInstalling) return { code: 'installing-snapshot', detail: '' };
   if (member.leader !== 0n) return undefined;
@@ -71,9 +72,9 @@ function linkState({ progress }: Member): ReportedState | undefined {
   return { code: 'not-advancing', detail: ownFault };
 }
 
-function namesOf({ membership }: Member, ids: readonly MemberId[]): string {
+function namesOf({ staleDiskCheck }: Member, ids: readonly MemberId[]): string {
   return ids
-    .map((id) => membership.get(id)?.name || formatId(id))
+    .map((id) => staleDiskCheck.nameOf(id))
     .sort()
     .join(', ');
 }

@@ -15,12 +15,12 @@ export const memberListMutants: readonly Mutant[] = [
   },
   {
     name: 'restart-forgets-join',
-    bug: 'An emptied member that restarts before it has caught up skips the stale-disk check.',
+    bug: 'An emptied member that restarts before it has caught up trusts an earlier member list.',
     like,
     file: 'server/data-dir/start-state.ts',
     find: 'hasLedAlone(disk) ? undefined : disk.joined',
     replace: 'undefined',
-    profiles: ['search/wipe-restart'],
+    profiles: ['search/wipe-shrunk-unchecked', 'search/wipe-grown-unchecked'],
   },
   {
     name: 'campaign-during-replay',

@@ -156,8 +156,8 @@ export const raftMutants: readonly Mutant[] = [
     like: 'etcd #10254',
     profiles: ['amnesia'],
     file: 'server/data-dir/start-state.ts',
-    find: 'config.forceNewCluster || peers.length === 0',
-    replace: 'true',
+    find: 'config.forceNewCluster ?',
+    replace: 'true ?',
   },
   {
     name: 'acknowledgements-forgotten',
@@ -165,8 +165,8 @@ export const raftMutants: readonly Mutant[] = [
     like: 'etcd #20269',
     profiles: ['amnesia'],
     file: 'raft/disk-check.ts',
-    find: "this.current = 'catching-up';",
-    replace: "this.current = 'done';",
+    find: "this.current = 'catching-up';\n    return true;",
+    replace: "this.current = 'done';\n    return true;",
   },
   {
     name: 'earlier-term-committed',
