@@ -36,6 +36,9 @@ const SAME_MEANING = / lease=(''|false)$|^compare\.\w+ \w+=undefined$/;
 /** About a millisecond, which decides the outcome by chance. */
 const TINY_TIMEOUT = /timeoutMs=(1\.5|true)$|watch timeoutMs=(7n|\[ 1 \])$/;
 
+/** Both versions pass these to `setTimeout`, which waits a millisecond for each. */
+const TINY_WAIT = /^(mutex\.\w+|election\.campaign) timeoutMs=(?!undefined|Infinity|7n)/;
+
 /** 0.6.0 never finishes encoding an infinite number, and crashes on the others. */
 const FATAL_BEFORE =
   /(?<!timeoutMs)=Infinity$|timeoutMs=1e\+30$|^(?!op|compare).* signal=(?!undefined)/;
@@ -133,7 +136,8 @@ test('an odd argument that worked in 0.6.0 leads to the same request', async ({ 
   const known = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: ROOT });
   skip(known.status !== 0, `the Git history does not have release ${RELEASE}`);
   using _ = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  const isComparable = (title: string) => !FATAL_BEFORE.test(title) && !TINY_TIMEOUT.test(title);
+  const isComparable = (title: string) =>
+    ![FATAL_BEFORE, TINY_TIMEOUT, TINY_WAIT].some((pattern) => pattern.test(title));
   const before = await outcomes(await releasedClient(), isComparable, 1_000);
   const worked = (title: string) => typeof before.get(title) === 'string';
   const now = await outcomes(current, worked, 30_000);
