@@ -43,7 +43,9 @@ const RULES = new Map(
       minModRevision maxModRevision minCreateRevision maxCreateRevision`]: [
       'a finite number',
       (value) => isNumeric(value) && isFinite64(value),
-      (value) => typeof value === 'object' && isFinite64(value),
+      // A date would count as its milliseconds, and an empty list as 0.
+      (value) =>
+        typeof value === 'object' && isFinite64(value) && /^(null$|-?\d)/.test(String(value)),
     ],
     [`timeoutMs keepAliveTimeMs keepAliveTimeoutMs syncIntervalMs connectTimeoutMs
       maxReconnectDelayMs`]: ['a number', isNumber, (value) => typeof value !== 'bigint'],
@@ -52,8 +54,8 @@ const RULES = new Map(
       noPut noDelete progressNotify fragment skipHashCheck`]: [
       'a boolean',
       (value) => typeof value === 'boolean',
-      // 'false' would count as true.
-      (value) => !isText(value) || value === '',
+      // 'false', a promise that was not awaited, and the -1 of indexOf would count as true.
+      (value) => !value || (['number', 'bigint'].includes(typeof value) && Number(value) > 0),
     ],
     'id memberId targetId': ['a bigint', isId],
     lease: ['a lease, or its ID as a bigint', (value) => isId(value) || isId(fieldOf(value, 'id'))],

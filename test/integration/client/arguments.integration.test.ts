@@ -97,6 +97,12 @@ test('an order is honored, and an option that a method cannot honor is rejected'
     '"tsl"': async () => new Client({ endpoints: cluster.endpoints, tsl: {} } as never),
   };
   for (const [text, call] of Object.entries(calls)) await expect(call).rejects.toThrow(text);
+  // Each would count as true, and delete the whole prefix.
+  for (const odd of [Promise.resolve(false), () => false, Buffer.from('a'), [], -1])
+    await expect(other.delete('sorted/', { prefix: odd } as never)).rejects.toThrow('a boolean');
+  // Each would count as a revision that no key has reached, or as none.
+  for (const odd of [new Date(), []])
+    await expect(all({ minModRevision: odd })).rejects.toThrow('a finite number');
   expect(await all({})).toBe('abc');
 });
 

@@ -23,9 +23,9 @@ const WRONG_BEFORE = [
   / (id|lease)=(true|\[ 1 \]|\{\}|URL)$/,
   // It released nothing.
   /^leases\.release lease=(-1|1\.5|1e\+30|'>='|\[Function)/,
-  // It ignored these options, or took the text for true.
+  // It ignored these options, or took the value for true.
   / options=(URL|7n|'>='|true|\[ 1 \]|\[Function.*)$/,
-  / (prefix|fromKey|serializable|keysOnly|prevKv|ignoreLease|physical|keys|noPut)='>='$/,
+  / (prefix|fromKey|serializable|keysOnly|prevKv|ignoreLease|physical|keys|noPut|skipHashCheck)=('>='|-1|\{\}|\[.*|URL)$/,
   // The first event crashed the program.
   / listener=/,
 ];
