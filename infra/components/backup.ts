@@ -10,7 +10,8 @@ import { destinationPolicy, hasEgressPolicies } from '../objects/network-policy.
 import { archiveDeployment, bootstrapDeployment } from '../objects/recovery.ts';
 import { declareAccess } from './access.ts';
 import type { ClusterArgs } from './args.ts';
-import { warnOfProviderNamespace } from './workarounds/connection.ts';
+import { withClearNamespace } from './workarounds/connection.ts';
+import { knownValue } from './workarounds/known-value.ts';
 import { warnOfClass } from './workarounds/existing.ts';
 import {
   DELETE_FIRST,
@@ -24,7 +25,7 @@ import { settingsOf, type Settings } from './settings/index.ts';
 
 /** Arguments for the Backup component. */
 export interface ClusterBackupArgs {
-  /** An existing namespace. Default: default. */
+  /** An existing namespace. Default: default. Required if the provider has another namespace. */
   namespace?: pulumi.Input<string>;
   /** The cluster's settings. The `backup` section sets the schedule and destination. */
   cluster?: ClusterArgs;
@@ -41,9 +42,9 @@ export class Backup extends pulumi.ComponentResource {
   readonly statusConfigMapName: pulumi.Output<string>;
 
   constructor(name: string, args: ClusterBackupArgs, opts?: pulumi.ComponentResourceOptions) {
-    const settings = settingsOf(args.cluster, args.namespace);
+    const given = settingsOf(args.cluster, args.namespace);
     super('binnacle:index:Backup', name, {}, opts);
-    warnOfProviderNamespace(this, args.namespace);
+    const settings = withClearNamespace(this, given, args.namespace);
     const { config, derive } = settings;
     if (config.backup.enabled || hasBootstrap(config)) declareBackups(name, settings, this);
     this.cronJobName = derive((setup) => namesOf(setup).backup);
@@ -65,12 +66,14 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
     (known) => backupAccess(known, isBootstrapped),
     parent,
   );
+  // Waits for the check of the namespace, without depending on any resource.
+  const checked = { parent, dependsOn: knownValue(settings.sources).then(() => []) };
   if (hasEgressPolicies(config))
     needed.push(
       new k8s.networking.v1.NetworkPolicy(
         `${name}-network-policy-backup`,
         from(destinationPolicy),
-        { parent, ...DISPOSABLE },
+        { ...checked, ...DISPOSABLE },
       ),
     );
 
@@ -79,7 +82,7 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
     const claim = new k8s.core.v1.PersistentVolumeClaim(
       `${name}-persistent-volume-claim-backup`,
       from(backupClaim, SKIP_AWAIT),
-      { parent, ...CLAIM },
+      { ...checked, ...CLAIM },
     );
     warnOfClass(
       claim,

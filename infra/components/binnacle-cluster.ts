@@ -12,7 +12,7 @@ import { imageOf, namesOf, releaseOf } from '../objects/names.ts';
 import type { ClusterArgs } from './args.ts';
 import { Backup } from './backup.ts';
 import { BinnacleImage } from './binnacle-image.ts';
-import { warnOfProviderNamespace } from './workarounds/connection.ts';
+import { withClearNamespace } from './workarounds/connection.ts';
 import { RECORDED_FIELDS, sameCluster, withStorageLabel } from './workarounds/existing.ts';
 import { after } from './workarounds/known-value.ts';
 import { leftoverHooks, ownedBy } from './workarounds/leftovers.ts';
@@ -37,7 +37,7 @@ import { validAndUnique } from './workarounds/unique-name.ts';
 export interface BinnacleClusterArgs extends ClusterArgs {
   /**
    * An existing namespace. The component does not manage it, because deleting it would delete the
-   * data. Default: default, even if the provider has a namespace.
+   * data. Default: default. Required if the provider has another namespace.
    */
   namespace?: pulumi.Input<string>;
   /**
@@ -85,9 +85,9 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     opts?: pulumi.ComponentResourceOptions,
   ) {
     const { namespace = 'default', verifyImage = true, ...cluster } = withPlainImage(args);
-    const settings = settingsOf(cluster, namespace);
+    const given = settingsOf(cluster, namespace);
     super('binnacle:index:BinnacleCluster', name, {}, opts);
-    warnOfProviderNamespace(this, args.namespace);
+    const settings = withClearNamespace(this, given, args.namespace);
     const { config, derive, from } = settings;
     derive((setup) => warningsOf(setup.config)).apply((texts) => {
       for (const text of texts) void pulumi.log.warn(text, this);

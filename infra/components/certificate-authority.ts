@@ -2,13 +2,13 @@
 // languages includes only classes that extend ComponentResource directly.
 import * as pulumi from '@pulumi/pulumi';
 import type { ClusterArgs } from './args.ts';
-import { warnOfProviderNamespace } from './workarounds/connection.ts';
+import { withClearNamespace } from './workarounds/connection.ts';
 import { declareReconciler } from './reconciler.ts';
 import { settingsOf } from './settings/index.ts';
 
 /** Arguments for the CertificateAuthority component. */
 export interface CertificateAuthorityArgs {
-  /** An existing namespace. Default: default. */
+  /** An existing namespace. Default: default. Required if the provider has another namespace. */
   namespace?: pulumi.Input<string>;
   /** The cluster's settings. */
   cluster?: ClusterArgs;
@@ -30,9 +30,9 @@ export class CertificateAuthority extends pulumi.ComponentResource {
     args: CertificateAuthorityArgs,
     opts?: pulumi.ComponentResourceOptions,
   ) {
-    const settings = settingsOf(args.cluster, args.namespace);
+    const given = settingsOf(args.cluster, args.namespace);
     super('binnacle:index:CertificateAuthority', name, {}, opts);
-    warnOfProviderNamespace(this, args.namespace);
+    const settings = withClearNamespace(this, given, args.namespace);
     const outputs = declareReconciler(name, settings, this);
     this.clientSecretName = outputs.clientSecretName;
     this.clientSecretNames = outputs.clientSecretNames;

@@ -4,7 +4,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { alertsOf } from '../objects/alerts.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from '../objects/monitoring.ts';
 import type { ClusterArgs } from './args.ts';
-import { warnOfProviderNamespace } from './workarounds/connection.ts';
+import { withClearNamespace } from './workarounds/connection.ts';
 import { DELETE_FIRST, DISPOSABLE } from './workarounds/provider-options.ts';
 import { settingsOf } from './settings/index.ts';
 
@@ -12,7 +12,7 @@ const apiVersion = 'monitoring.coreos.com/v1';
 
 /** Arguments for the Monitoring component. */
 export interface ClusterMonitoringArgs {
-  /** An existing namespace. Default: default. */
+  /** An existing namespace. Default: default. Required if the provider has another namespace. */
   namespace?: pulumi.Input<string>;
   /** The cluster's settings. The `monitoring` section selects what is created. */
   cluster?: ClusterArgs;
@@ -24,9 +24,9 @@ export class Monitoring extends pulumi.ComponentResource {
   readonly alerts: pulumi.Output<string[]>;
 
   constructor(name: string, args: ClusterMonitoringArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { config, derive, from, sources } = settingsOf(args.cluster, args.namespace);
+    const given = settingsOf(args.cluster, args.namespace);
     super('binnacle:index:Monitoring', name, {}, opts);
-    warnOfProviderNamespace(this, args.namespace);
+    const { config, derive, from, sources } = withClearNamespace(this, given, args.namespace);
     const { monitoring } = config;
     const isScraped = monitoring.serviceMonitor.enabled || monitoring.scrapedOtherwise;
     const child = { parent: this, dependsOn: sources, ...DELETE_FIRST };

@@ -18,7 +18,7 @@ import { reconcileCronJob, reconcileJob, reconcilerDeployment } from '../objects
 import { namesOf } from '../objects/names.ts';
 import { declareAccess, declareRole } from './access.ts';
 import type { ClusterArgs } from './args.ts';
-import { warnOfProviderNamespace } from './workarounds/connection.ts';
+import { withClearNamespace } from './workarounds/connection.ts';
 import { countingJobs, withUniqueName } from './workarounds/job-name.ts';
 import { after, unlessNew } from './workarounds/known-value.ts';
 import {
@@ -33,7 +33,7 @@ import { settingsOf, type Settings } from './settings/index.ts';
 
 /** Arguments for the Reconciler component. */
 export interface ReconcilerArgs {
-  /** An existing namespace. Default: default. */
+  /** An existing namespace. Default: default. Required if the provider has another namespace. */
   namespace?: pulumi.Input<string>;
   /** The cluster's settings. */
   cluster?: ClusterArgs;
@@ -55,10 +55,10 @@ export class Reconciler extends pulumi.ComponentResource {
   readonly jobName: pulumi.Output<string>;
 
   constructor(name: string, args: ReconcilerArgs, opts?: pulumi.ComponentResourceOptions) {
-    const settings = settingsOf(args.cluster, args.namespace);
+    const given = settingsOf(args.cluster, args.namespace);
     const aliases = [{ type: 'binnacle:index:CertificateAuthority' }];
     super('binnacle:index:Reconciler', name, {}, pulumi.mergeOptions(opts, { aliases }));
-    warnOfProviderNamespace(this, args.namespace);
+    const settings = withClearNamespace(this, given, args.namespace);
     const outputs = declareReconciler(name, settings, this);
     this.clientSecretName = outputs.clientSecretName;
     this.clientSecretNames = outputs.clientSecretNames;

@@ -5,8 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as pulumi from '@pulumi/pulumi';
 import { Kubectl } from '../../../node/src/kubectl/kubectl.ts';
+import type { Settings } from '../settings/index.ts';
 import { knownValue } from './known-value.ts';
 import { kubeconfigFiles } from './kubeconfig.ts';
+import { stopDeployment } from './stop.ts';
 
 /** Does nothing if kubectl cannot follow the provider's settings. */
 export async function withKubectl<T>(
@@ -35,22 +37,25 @@ export async function withKubectl<T>(
 
 /**
  * Other resources default to their provider's namespace, but these components default to `default`.
- * Following the provider would move the clusters of existing programs, so this only warns.
+ * Following the provider would move the clusters of existing programs, and ignoring it would put the
+ * keys where another team can read them, so the program must choose.
  * @param namespace the component's argument
+ * @returns settings whose `sources` resolve only if the namespace is unambiguous
  */
-export function warnOfProviderNamespace(
+export function withClearNamespace(
   component: pulumi.Resource,
+  settings: Settings,
   namespace: pulumi.Input<string> | undefined,
-): void {
-  if (namespace !== undefined) return;
-  pulumi.output(providerSetting(component, 'namespace')).apply((provided) => {
-    if (provided === '' || provided === 'default') return;
-    void pulumi.log.warn(
-      `namespace: is not set, so this component uses the namespace default, and not its provider's namespace ${provided}. ` +
-        `For a new cluster, set namespace to ${provided}. An existing cluster cannot move: set namespace to default to remove this warning.`,
-      component,
+): Settings {
+  if (namespace !== undefined) return settings;
+  const checked = providerSetting(component, 'namespace').then((provided) => {
+    if (provided === '' || provided === 'default') return true;
+    return stopDeployment(
+      `namespace: is not set, but the provider has the namespace ${provided}. ` +
+        `For a new cluster, set namespace to ${provided}. For an existing cluster, set it to default, where the cluster runs.`,
     );
   });
+  return { ...settings, sources: pulumi.output(checked).apply(() => settings.sources) };
 }
 
 async function providerSetting(resource: pulumi.Resource, key: string): Promise<string> {
