@@ -3,6 +3,7 @@ import { backupSelector } from '../terminal/arguments.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { KEY_FLAGS, SECONDARY, TIMELINE, givenFlags } from './backup-commands.ts';
+import { rejectUrlCredentials } from './job-secret.ts';
 
 /** Flags of commands that make changes. */
 export const CONFIRM_FLAGS: readonly FlagSpec[] = [
@@ -77,11 +78,16 @@ export interface RestoreArguments {
   readonly options: readonly string[];
 }
 
-/** @throws UsageError if more than one backup selector is given */
+/** @throws UsageError if more than one backup selector is given, or --from contains credentials */
 export function restoreArguments(args: readonly string[], flags: Flags): RestoreArguments {
   const selector = backupSelector(args, flags, SELECTORS);
   if (selector !== undefined && flags.bool(UNDO.name))
     throw new UsageError('use only one of --undo, NAME, --backup, --time and --revision');
+  rejectUrlCredentials(
+    flags.text('from'),
+    '--from',
+    'put them in the Secret with the backup credentials',
+  );
   const flag = selector?.flag === 'backup' ? 'name' : selector?.flag;
   return {
     choice: [

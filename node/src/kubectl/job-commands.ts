@@ -6,6 +6,7 @@ import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags
 import { LEAF_ONLY, RESTORE_FLAGS, restoreArguments } from './change-flags.ts';
 import { SECONDARY, backupCommandsOf, givenFlags } from './backup-commands.ts';
 import { makeBackupOf, restoreOf, runTask, type Target } from './cluster-operations.ts';
+import { rejectUrlCredentials } from './job-secret.ts';
 import { salvageCommand } from './salvage.ts';
 import type { Screen } from './screen.ts';
 import type { Command } from '../terminal/program.ts';
@@ -21,8 +22,12 @@ const SOURCE_FLAGS: readonly FlagSpec[] = [
   textFlag('cacert', '', "Path in the backup pod to the source's CA certificate."),
   textFlag('cert', '', 'Path in the backup pod to the client certificate.'),
   textFlag('key', '', 'Path in the backup pod to the client TLS key file.'),
-  textFlag('user', '', 'NAME:PASSWORD for the source. Visible to anyone who can read Jobs.'),
 ];
+const USER = textFlag(
+  'user',
+  '',
+  'NAME:PASSWORD for the source. Passed to the Job in a temporary Secret, which requires permission to create and delete Secrets.',
+);
 
 export function jobCommands(find: () => Promise<Target>, screen: Screen): Command[] {
   /** Validates the command line before contacting the cluster. */
@@ -51,7 +56,7 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
       parameters: '<endpoints>',
       summary: "Save a snapshot of another etcd cluster to this cluster's backups",
       examples: ['kubectl binnacle backup import http://old-etcd:2379 -n db'],
-      flags: [SOURCE_NAME, ...SOURCE_FLAGS, SECONDARY],
+      flags: [SOURCE_NAME, ...SOURCE_FLAGS, USER, SECONDARY],
       run: asJob(importTask),
     },
     {
@@ -96,10 +101,16 @@ function importTask(args: readonly string[], flags: Flags): Task {
   const [endpoints = ''] = exactly(args, 'backup import', '<endpoints>');
   if (!/\w/.test(endpoints))
     throw new UsageError('<endpoints> is empty; specify client URLs, such as http://old-etcd:2379');
+  for (const url of endpoints.split(','))
+    rejectUrlCredentials(url.trim(), '<endpoints>', 'pass them with --user');
+  const user = flags.text(USER.name);
+  const hasPassword = user.includes(':');
+  const forwarded = [...SOURCE_FLAGS, ...(hasPassword ? [] : [USER]), SECONDARY];
   const source = [`--endpoints=${endpoints}`, `--cluster-name=${flags.text(SOURCE_NAME.name)}`];
   return {
     title: 'import',
-    args: ['backup', 'save', ...source, ...givenFlags(flags, [...SOURCE_FLAGS, SECONDARY])],
+    args: ['backup', 'save', ...source, ...givenFlags(flags, forwarded)],
+    secrets: hasPassword ? { ETCDCTL_USER: user } : undefined,
   };
 }
 

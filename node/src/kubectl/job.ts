@@ -6,6 +6,12 @@ import type { PodProblem } from '../kubernetes/index.ts';
 import { PLAN_FORMAT_VARIABLE } from '../kubernetes/plan-line.ts';
 import { Problem } from '../terminal/problem.ts';
 import { followLog } from './job-log.ts';
+import {
+  createSecret,
+  deleteSecret,
+  secretReferences,
+  type SecretVariables,
+} from './job-secret.ts';
 import type { Kubectl } from './kubectl.ts';
 import { findPodProblems, podProblemPrinter } from './pod-watch.ts';
 import { jobState, type Job, type PrintedPod } from './objects.ts';
@@ -32,7 +38,7 @@ export interface PodTemplate {
   readonly metadata?: { readonly labels?: Record<string, string> };
   readonly spec: {
     readonly containers: readonly {
-      readonly env?: readonly object[];
+      readonly env?: readonly { readonly name: string }[];
       readonly volumeMounts?: readonly { readonly name: string }[];
     }[];
     readonly volumes?: readonly {
@@ -54,7 +60,7 @@ export interface JobOutcome {
 }
 
 export interface JobListener {
-  /** Why the pod does not start. */
+  /** Why the pod does not start, or its Secret cannot be deleted. */
   readonly onProblem: (line: string) => void;
   /** Each line of the pod's log, as it is written. */
   readonly onLog: (line: string) => void;
@@ -70,12 +76,15 @@ export async function runJob(
   task: Task,
   { onProblem, onLog }: JobListener,
 ): Promise<JobOutcome> {
-  const { title, args, isReadOnly = false } = task;
+  const { title, args, secrets, isReadOnly = false } = task;
   const template = await podTemplateOf(kubectl, `${cluster}-${cronJobOf(task)}`);
-  const job = jobOf(template, args, `${cluster}-${title}`);
-  const name = await startJob(kubectl, job, onProblem);
+  const job = jobOf(template, args, `${cluster}-${title}`, secrets);
+  const name = await startJob(kubectl, job, onProblem, secrets);
   const follower = followLog(kubectl, name, onLog);
-  const succeeded = await waitForEnd(kubectl, name).finally(() => follower.stop());
+  const succeeded = await waitForEnd(kubectl, name).finally(async () => {
+    await follower.stop();
+    if (secrets !== undefined) await deleteSecret(kubectl, name, onProblem);
+  });
   const log = follower.complete(await logOf(kubectl, name));
   if (isReadOnly) await kubectl.try(['delete', 'job', name, '--wait=false']);
   return { name, succeeded, log };
@@ -97,13 +106,23 @@ export async function startJob(
   kubectl: Kubectl,
   job: NewJob,
   onProblem: JobListener['onProblem'],
+  secrets?: SecretVariables,
 ): Promise<string> {
   const { name } = job.metadata;
-  await kubectl.run(['create', '-f', '-'], JSON.stringify(job));
+  const create = ['create', '-f', '-', '-o', 'jsonpath={.metadata.uid}'];
+  const uid = (await kubectl.run(create, JSON.stringify(job))).trim();
+  const remove = ['delete', 'job', name, '--cascade=foreground', '--wait=false'];
+  try {
+    // The Secret needs the UID of its owner. The kubelet waits for it before it starts the container.
+    if (secrets !== undefined) await createSecret(kubectl, { name, uid }, secrets);
+  } catch (error) {
+    await kubectl.try(remove);
+    throw error;
+  }
   const obstacle = await waitForStart(kubectl, name, onProblem);
   if (obstacle === undefined) return name;
   // Otherwise a restore could start unattended when the problem resolves.
-  await kubectl.run(['delete', 'job', name, '--cascade=foreground', '--wait=false']);
+  await kubectl.run(remove);
   throw new Problem(`Job ${name} was deleted before its pod started: ${obstacle}.`);
 }
 
@@ -115,12 +134,21 @@ function uniqueSuffix(now: Date): string {
 
 export type NewJob = ReturnType<typeof jobOf>;
 
-export function jobOf(template: PodTemplate, args: readonly string[], prefix: string) {
+export function jobOf(
+  template: PodTemplate,
+  args: readonly string[],
+  prefix: string,
+  secrets: SecretVariables = {},
+) {
   const name = `${prefix}-${uniqueSuffix(new Date())}`;
   const [container, ...others] = template.spec.containers;
   // Kubernetes expands $(VARIABLE) in arguments and unescapes $$ to $.
   const literal = args.map((one) => one.replaceAll('$', () => '$$'));
-  const env = [...(container?.env ?? []), { name: PLAN_FORMAT_VARIABLE, value: 'json' }];
+  const env = [
+    ...(container?.env ?? []).filter((variable) => !(variable.name in secrets)),
+    { name: PLAN_FORMAT_VARIABLE, value: 'json' },
+    ...secretReferences(name, secrets),
+  ];
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',

@@ -5,6 +5,8 @@ export interface Task {
   readonly title: string;
   /** Arguments for `binnacle`. */
   readonly args: readonly string[];
+  /** Environment variables that the pod reads from a Secret. A password never goes in `args`. */
+  readonly secrets?: Readonly<Record<string, string>> | undefined;
   /** The CronJob whose pod template is used. Defaults to that of the selected destination. */
   readonly cronJob?: 'reconcile';
   /** A read-only Job is deleted once its log has been read. */
