@@ -39,6 +39,10 @@ export const RESTORE_OPTIONS: readonly FlagSpec[] = [
     'For keys that changed after the restore point: keep, overwrite or exact.',
   ),
   textFlag('expired-leases', '', 'For keys whose lease has expired: regrant, skip or detach.'),
+  boolFlag(
+    'force',
+    'Restore Kubernetes objects even if their namespace is being deleted, or another Service has their cluster IP or node port.',
+  ),
 ];
 
 export const UNDO = boolFlag(

@@ -60,6 +60,8 @@ export interface PrefixTarget {
   readonly isConflictPolicyChosen: boolean;
   /** Otherwise a key whose lease has expired fails the restore, unless it is a Kubernetes Event. */
   readonly isLeasePolicyChosen: boolean;
+  /** Restores Kubernetes objects even if they would be deleted again, or would disturb others. */
+  readonly isForced: boolean;
 }
 
 /** A restore whose point has been selected. */

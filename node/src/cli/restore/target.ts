@@ -14,7 +14,7 @@ import { selectionOf } from '../backup/archive-flags.ts';
 import { accessOf, tlsPaths } from '../backup/cluster.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import { UsageError } from '../../terminal/errors.ts';
-import { textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 import { loginOf } from '../../terminal/login.ts';
 
 type Target = RestoreRequest['target'];
@@ -36,6 +36,10 @@ export const POLICY_FLAGS: readonly FlagSpec[] = [
     ),
     choices: LEASE_POLICIES,
   },
+  boolFlag(
+    'force',
+    'Restore Kubernetes objects even if their namespace is being deleted, or another Service has their cluster IP or node port.',
+  ),
 ];
 
 /** @throws UsageError */
@@ -69,7 +73,7 @@ export function modeOf(flags: Flags): Target['kind'] {
     policyOf(flags);
     return 'prefix';
   }
-  const partial = ['on-conflict', 'expired-leases'];
+  const partial = ['on-conflict', 'expired-leases', 'force'];
   rejectFlags(flags, partial, 'without --prefix or --kubernetes-namespace');
   const hasDataDir = flags.text('data-dir') !== '';
   if (hasDataDir && !flags.bool('in-place')) {
@@ -133,6 +137,7 @@ export async function targetOf(
       policy,
       isConflictPolicyChosen: flags.isGiven('on-conflict'),
       isLeasePolicyChosen: flags.isGiven('expired-leases'),
+      isForced: flags.bool('force'),
     };
   }
   return {

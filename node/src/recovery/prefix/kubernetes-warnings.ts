@@ -65,7 +65,7 @@ export function rejectHarmful(warnings: readonly string[]): void {
   const harms = [DELETED_AGAIN, DELETED_MEANWHILE, MISROUTED];
   const harmful = warnings.find((warning) => harms.some((harm) => warning.includes(harm)));
   if (harmful !== undefined)
-    throw new Error(`nothing was restored: ${harmful}. To restore anyway, add --on-conflict=keep`);
+    throw new Error(`nothing was restored: ${harmful}. To restore anyway, add --force`);
 }
 
 /** NAMESPACE/NAME and the value of each restored object of one kind. */

@@ -99,6 +99,6 @@ async function reviewPlan(
     );
   }
   if (writes.length === 0) return { kind: 'nothing-to-restore' };
-  if (!target.isConflictPolicyChosen) rejectHarmful(warnings);
+  if (!target.isForced) rejectHarmful(warnings);
   return (await operator.confirm(target.access.name)) ? undefined : { kind: 'declined' };
 }
