@@ -117,6 +117,23 @@ it('gives passwords without TLS, and its own tools keep working', async () => {
   expect(log()).not.toContain(fs.readFileSync(join(paths.login, 'password'), 'utf8'));
 }, 300_000);
 
+it('revokes the users of an older data directory before it reports that it is ready', async () => {
+  const settings = { tls: { mode: 'plain' }, clients: clientOf('shop') };
+  const data = paths.dataDir('m1');
+  const copy = join(directory, 'copy');
+  configure(settings);
+  await shell('"$BINNACLE" up --detach && "$BINNACLE" stop');
+  const revoked = { ...optionsFromDirectory(paths.clientDir('shop')), timeoutMs: 60_000 };
+  fs.cpSync(data, copy, { recursive: true });
+  configure({ ...settings, clients: clientOf('web') });
+  await shell('"$BINNACLE" up --detach && "$BINNACLE" stop');
+  fs.rmSync(data, { recursive: true });
+  fs.renameSync(copy, data);
+  await shell('"$BINNACLE" up --detach');
+  using shop = new Client(revoked);
+  await expect(shop.get('/shop/a')).rejects.toMatchObject({ code: 'AuthFailed' });
+}, 300_000);
+
 it('restores a lost cluster from its backup and its configuration, without the old passwords', async () => {
   const settings = {
     name: 'demo',
