@@ -260,7 +260,7 @@ function maintenance(params: AlertParams): Alert[] {
       for: '1h',
       expr: `min by (user, address, reason) (${outdated}${selector(params)})`,
       summary:
-        'The client {{ $labels.user }} at {{ $labels.address }} has not loaded its new certificate ({{ $labels.reason }}).',
+        'A client has not loaded its new certificate ({{ $labels.reason }}). `kubectl binnacle status` names it.',
     },
     {
       alert: 'BinnacleBackupNotVerified',

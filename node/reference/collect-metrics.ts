@@ -6,6 +6,7 @@ import { Registry } from 'prom-client';
 import { SILENT_LOGGER } from '../src/base/index.ts';
 import { registerMembershipMetrics } from '../src/pod/metrics.ts';
 import { registerReconcilerMetrics } from '../src/pod/reconciler-metrics.ts';
+import { registerOutdatedClientMetrics } from '../src/server/metrics/certificate-metrics.ts';
 import { spaceCounters } from '../src/server/space/metrics.ts';
 import { buildConfig, startMember, type ServerConfig } from '../src/server/index.ts';
 import { registerUsageMetrics } from '../src/policy/usage/metrics.ts';
@@ -33,9 +34,10 @@ async function describeMember(
 ): Promise<MetricDescription[]> {
   const running = await startMember(config, SILENT_LOGGER, { onFatal, onRemoved() {} });
   try {
-    // Prefix metrics have their own registry, and only a pod registers the Kubernetes ones.
+    // Prefix and client metrics have their own registries, and only a pod registers the Kubernetes ones.
     const others = new Registry();
     registerUsageMetrics(others, () => Promise.resolve([]));
+    registerOutdatedClientMetrics(others, () => []);
     registerMembershipMetrics(others, running.member, '', () => undefined);
     registerReconcilerMetrics(others, () => undefined);
     spaceCounters(others);

@@ -28,7 +28,7 @@ export const readStates = (...source: Source): Promise<StateReport | undefined> 
 export const readClusterVersion = (...source: Source): Promise<string | undefined> =>
   readPage('/version', ...source).then((text) => /"etcdcluster":"(\d+\.\d+)/.exec(text)?.[1]);
 
-async function readPage(path: string, ...source: Source): Promise<string> {
+export async function readPage(path: string, ...source: Source): Promise<string> {
   const [endpoint, tls, timeoutMs] = source;
   const { target, isSecure, isSocket } = parseEndpoint(endpoint, tls !== undefined);
   const url = new URL(`${isSecure ? 'https' : 'http'}://${isSocket ? 'localhost' : target}${path}`);

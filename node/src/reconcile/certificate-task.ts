@@ -3,6 +3,8 @@ import type { KitFile } from '../kubernetes/index.ts';
 import { act } from './act.ts';
 import { probeIntervalMs, validityOf, withRemarks } from './certificate-report.ts';
 import { ClientGrace, graceMs, type GraceDeps } from './client-grace.ts';
+import { withClientNames } from './client-names.ts';
+import { endpointOf } from './clients/secret-contents.ts';
 import { shortfalls, type Reports } from './gates.ts';
 import { recordGenerations, tlsGenerations } from './generations.ts';
 import { leafFingerprint } from './certificates.ts';
@@ -99,10 +101,12 @@ export class CertificateTask implements Task {
   }
 
   async step({ kit, isNew, reissue }: StepInput): Promise<Outcome> {
-    const { api, query, now } = this.world;
+    const { api, now } = this.world;
     if (isNew) this.timer.reset();
     if (isNew || now().getTime() > this.nextProbeMs) this.probe = 'due';
     const { snapshot, step, remarks } = await this.planStep(kit, reissue);
+    const service = endpointOf(kit, { accept: 'mutual', advertise: 'https' });
+    const query = withClientNames(this.world, service, snapshot.observed.leaves.client);
     const reports: Reports = step.gate
       ? await queryAll(api, kit, snapshot.observed.replicas, query)
       : new Map();

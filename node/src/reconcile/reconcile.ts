@@ -17,6 +17,7 @@ import { runForever, runOnce, type RunOptions } from './control/run.ts';
 import { membersTask } from './members/members-task.ts';
 import { RolloutTask } from './members/rollout-task.ts';
 import { newestKit, observe } from './objects.ts';
+import { queryClientPort } from './client-names.ts';
 import { queryOverHttp } from './pods.ts';
 import type { TaskOptions } from './task.ts';
 import { queryPodOverHttp } from './volumes/observe.ts';
@@ -65,6 +66,7 @@ export async function reconcile(
   const deps: ControlLoopDeps = {
     api,
     query: queryOverHttp,
+    queryClientPort,
     queryPod: queryPodOverHttp,
     now: () => earlierClock(api),
     print,

@@ -8,6 +8,7 @@ import type {
   Notices,
 } from '../kubernetes/index.ts';
 import type { ClientApi } from './objects.ts';
+import type { QueryClientPort } from './client-names.ts';
 import type { QueryMember } from './pods.ts';
 import type { QueryPod } from './volumes/observe.ts';
 
@@ -21,6 +22,8 @@ export interface TaskOptions {
 export interface TaskDeps {
   readonly api: ClientApi & Pick<KubernetesApi, 'list'>;
   readonly query: QueryMember;
+  /** Without it, outdated clients are reported without their names. */
+  readonly queryClientPort?: QueryClientPort;
   readonly queryPod: QueryPod;
   readonly now: () => Date;
   readonly print: (line: string) => void;

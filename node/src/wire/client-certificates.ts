@@ -19,6 +19,18 @@ export interface ClientCertificates {
   readonly outdated: readonly OutdatedClient[];
 }
 
+/** Replaces the name and address of a client for callers who may not see them. */
+export const HIDDEN = '(hidden)';
+
+/**
+ * Keeps every entry and field: the reconciler of 0.9.0 ignores a report that lacks one, and may then
+ * retire the old CA before clients have reconnected.
+ */
+export const withoutNames = (clients: ClientCertificates): ClientCertificates => ({
+  ...clients,
+  outdated: clients.outdated.map((one) => ({ ...one, user: HIDDEN, address: HIDDEN })),
+});
+
 export const clientName = ({ user, address }: Pick<OutdatedClient, 'user' | 'address'>): string =>
   `${JSON.stringify(user)} at ${address}`;
 

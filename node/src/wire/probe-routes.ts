@@ -32,6 +32,9 @@ export const PROBE_ROUTES = {
     '/probe/survey',
     'Describes the data of a pod that is waiting to start, for `binnacle recover`',
   ),
-  tls: probe('/probe/tls', "Returns a running member's TLS policy and certificates"),
+  tls: probe(
+    '/probe/tls',
+    "Returns a running member's TLS policy and certificates. Only the client port names clients, and only to an administrator",
+  ),
   metrics: probe('/metrics', "Returns a running member's [metrics](metrics.md)"),
 };

@@ -4,6 +4,9 @@ import { once } from 'node:events';
 import { connect } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
+import { readMetrics } from '../../../node/src/client/member-pages.ts';
+import type { TlsOptions } from '../../../node/src/client/options.ts';
+import { queryClientPort } from '../../../node/src/reconcile/client-names.ts';
 import { Authority, type PemPair } from '../../../node/src/platform/testing/certificates.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { Writer } from '../../support/writer.ts';
@@ -59,13 +62,50 @@ test('a client with new files sees no failure, and the others are named and then
   for (const { directory } of cluster.members)
     directory.update({ policy: JSON.stringify({ ...MUTUAL, oldCas }), ...sides(nextPair, both) });
   await cluster.untilAll('the new certificates', ({ peer }) => peer.leaf !== before);
-  await eventually('only the stale client to be named', async () => {
-    const metrics = await (await fetch(`${member.probeUrl}/metrics`)).text();
-    return (
-      metrics.match(/user=.*reason="old-ca"/g)?.join() ===
-      'user="stale",address="127.0.0.1",reason="old-ca"'
-    );
+  const endpoint = cluster.endpoints('https')[0]!;
+  const seriesIn = (metrics: string) => metrics.match(/user=.*reason="old-ca"/g)?.join();
+  const seriesFor = async (files: TlsOptions) =>
+    seriesIn(await readMetrics(endpoint, files, 30_000));
+  const named = 'user="stale",address="127.0.0.1",reason="old-ca"';
+  const hidden = 'user="(hidden)",address="(hidden)",reason="old-ca"';
+  await eventually(
+    'only the stale client to be named',
+    async () => (await seriesFor(tls)) === named,
+  );
+
+  const plain = async (path: string) => (await fetch(`${member.probeUrl}${path}`)).text();
+  expect(seriesIn(await plain('/metrics'))).toBe(hidden);
+  for (const path of ['/probe/tls', '/metrics', '/debug/vars', '/binnacle/states'])
+    expect(await plain(path)).not.toMatch(/"stale\\?"/);
+  // 0.9.0 ignores `clients` unless every entry has all of these fields.
+  expect(JSON.parse(await plain('/probe/tls'))).toHaveProperty('clients', {
+    oldCas,
+    oldCaIdleMs: 0,
+    outdated: [
+      {
+        user: '(hidden)',
+        address: '(hidden)',
+        reason: 'old-ca',
+        notAfter: expect.any(String) as string,
+        connections: 1,
+      },
+    ],
   });
+  const usersFor = async (files: TlsOptions) =>
+    (await queryClientPort(endpoint, files)).clients?.outdated.map(({ user }) => user);
+  expect(await usersFor(tls)).toEqual(['stale']);
+
+  await client.auth.addUser('root');
+  await client.auth.addRole('root');
+  await client.auth.grantRole('root', 'root');
+  await client.auth.enable();
+  await client.get('first');
+  const { certificate, key } = await next.issueClient('tenant');
+  const tenant = { ca: Buffer.from(both), cert: Buffer.from(certificate), key: Buffer.from(key) };
+  await expect.poll(() => usersFor(tenant)).toEqual(['(hidden)']);
+  expect([await seriesFor(tenant), await seriesFor(tls)]).toEqual([hidden, named]);
+  expect(await usersFor(tls)).toEqual(['stale']);
+
   const peer = await open(
     member.peerUrl,
     oldPair,

@@ -1,7 +1,10 @@
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
 import type { TlsFiles } from '../../tls/tls-files.ts';
-import { registerCertificateMetrics } from './certificate-metrics.ts';
+import {
+  registerCertificateMetrics,
+  registerOutdatedClientMetrics,
+} from './certificate-metrics.ts';
 import type { Certificates } from '../../tls/certificates.ts';
 import type { LiveTls } from '../../tls/tls-policy.ts';
 
@@ -25,9 +28,17 @@ test('certificates from flags and from --tls-dir are exported while they exist',
   expect(await shown({ ...NONE, client })).toEqual(['server 1700000000']);
   const side = (current: TlsFiles | undefined) => ({ current });
   const peer = until('2023-11-14T22:13:21.000Z');
-  const clients = { report: () => ({ outdated: [] }) } as unknown;
-  const live = { clients, server: side(client), peer: side(peer) } as LiveTls; // as above
+  const live = { server: side(client), peer: side(peer) } as LiveTls; // as above
   expect(await shown({ ...NONE, live })).toEqual(['server 1700000000', 'peer 1700000001']);
-  const empty = { clients, server: side(undefined), peer: side(undefined) } as LiveTls; // as above
+  const empty = { server: side(undefined), peer: side(undefined) } as LiveTls; // as above
   expect(await shown({ ...NONE, live: empty })).toEqual([]);
+});
+
+test('clients that share a series are exported with their earliest expiry', async () => {
+  const registry = new Registry();
+  const client = { user: '', address: '', reason: 'expiring', connections: 1 } as const;
+  registerOutdatedClientMetrics(registry, () =>
+    [2, 1, 3].map((seconds) => ({ ...client, notAfter: new Date(seconds * 1000).toISOString() })),
+  );
+  expect((await registry.metrics()).match(/} \d+/g)).toEqual(['} 1']);
 });

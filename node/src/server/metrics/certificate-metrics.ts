@@ -2,6 +2,7 @@
 import type { Registry } from 'prom-client';
 import type { Certificates } from '../../tls/index.ts';
 import { registerGaugeVec } from '../../diagnostics/index.ts';
+import type { OutdatedClient } from '../../wire/client-certificates.ts';
 
 /** Reads the certificates on every scrape. The metric is absent without TLS. */
 export function registerCertificateMetrics(registry: Registry, certificates: Certificates): void {
@@ -20,15 +21,25 @@ export function registerCertificateMetrics(registry: Registry, certificates: Cer
       );
     },
   );
+}
+
+export function registerOutdatedClientMetrics(
+  registry: Registry,
+  read: () => readonly OutdatedClient[],
+): void {
   registerGaugeVec(
     registry,
     'binnacle_certificate_outdated_client_expiry_timestamp_seconds',
-    'Unix time at which the certificate of a client expires, for up to 100 clients whose certificate is from a CA that is being replaced (old-ca) or has missed its renewal (expiring). Requires --tls-dir.',
+    'Unix time at which the certificate of a client expires, for up to 100 clients whose certificate is from a CA that is being replaced (old-ca) or has missed its renewal (expiring). Only an authenticated administrator sees the user and address. Requires --tls-dir.',
     ['user', 'address', 'reason'],
+    // Clients with hidden names have the same labels, and Prometheus rejects duplicate series.
     () =>
-      (certificates.live?.clients.report().outdated ?? []).map(
-        ({ user, address, reason, notAfter }) =>
-          [{ user, address, reason }, Date.parse(notAfter) / 1000] as const,
+      [...Map.groupBy(read(), (one) => `${one.reason} ${one.address} ${one.user}`).values()].map(
+        (same) => {
+          const { user, address, reason } = same[0]!;
+          const earliestMs = Math.min(...same.map(({ notAfter }) => Date.parse(notAfter)));
+          return [{ user, address, reason }, earliestMs / 1000] as const;
+        },
       ),
   );
 }

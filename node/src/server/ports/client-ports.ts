@@ -19,6 +19,7 @@ import {
 } from '../../rpc/index.ts';
 import { ClientLimits, registerLimitMetrics, type Audit, type Usage } from '../../policy/index.ts';
 import { clientSecurity, metricsSecurity, type Certificates } from '../../tls/index.ts';
+import { isAdministrator } from './administrator.ts';
 import { clientServices } from './client-services.ts';
 import {
   ETCD_VERSION,
@@ -62,7 +63,7 @@ export interface ClientPortsDeps {
   readonly tracing: Tracing | undefined;
   /** Undefined if audit logging is disabled. */
   readonly audit: Audit | undefined;
-  /** GET /probe/tls on the metrics URLs: see tls-report.ts. */
+  /** GET /probe/tls: see tls-report.ts. */
   readonly tlsReport: () => TlsReport;
   readonly usage: Usage;
   readonly states: () => Promise<StateReport>;
@@ -198,14 +199,8 @@ export class ClientPorts {
   }
 
   /** Serves a request on a metrics URL. */
-  async serveProbe(request: HttpRequest, responder: HttpResponder): Promise<void> {
-    const { certificates, tlsReport } = this.deps;
-    if (certificates.live === undefined || request.url !== PROBE_ROUTES.tls.path) {
-      await this.serveHttp(request, responder, 'metrics');
-      return;
-    }
-    const report = JSON.stringify(tlsReport());
-    responder.respond(200, { 'Content-Type': 'application/json' }, `${report}\n`);
+  serveProbe(request: HttpRequest, responder: HttpResponder): Promise<void> {
+    return this.serveHttp(request, responder, 'metrics');
   }
 
   private async serveHttp(
@@ -213,11 +208,20 @@ export class ClientPorts {
     responder: HttpResponder,
     port: Port,
   ): Promise<void> {
-    const { metrics } = this.deps;
+    const { metrics, certificates, member, tlsReport } = this.deps;
     const [path = '', search = ''] = request.url.split('?', 2);
     if (path === '/metrics') {
       const text = await this.metricsPage.textFor(request, port);
       responder.respond(200, { 'Content-Type': metrics.registry.contentType }, text);
+      return;
+    }
+    if (path === PROBE_ROUTES.tls.path && certificates.live !== undefined) {
+      const withNames = port === 'client' && (await isAdministrator(member, request));
+      const report = {
+        ...tlsReport(),
+        ...(withNames && { clients: certificates.live.clients.report() }),
+      };
+      responder.respond(200, { 'Content-Type': 'application/json' }, `${JSON.stringify(report)}\n`);
       return;
     }
     if (path === STATES_PATH) return respondWithStates(responder, await this.deps.states());

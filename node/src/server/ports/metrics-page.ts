@@ -1,10 +1,14 @@
 // GET /metrics. Key prefixes are user data, so only a caller who may read every key sees the series
-// that name them.
+// that name them. The names and addresses of clients are shown only to an administrator.
 import { Registry } from 'prom-client';
 import type { HttpRequest } from '../../rpc/index.ts';
 import type { Member } from '../member/member.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { registerUsageMetrics, type Usage } from '../../policy/index.ts';
+import type { Certificates } from '../../tls/index.ts';
+import { withoutNames } from '../../wire/client-certificates.ts';
+import { registerOutdatedClientMetrics } from '../metrics/certificate-metrics.ts';
+import { isAdministrator } from './administrator.ts';
 import { SharedText } from './shared-text.ts';
 
 export type Port = 'client' | 'metrics';
@@ -13,15 +17,17 @@ interface MetricsPageDeps {
   readonly member: Member;
   readonly metrics: Metrics;
   readonly usage: Usage;
+  readonly certificates: Certificates;
 }
 
 export class MetricsPage {
   private readonly member: Member;
+  private readonly certificates: Certificates;
   private readonly withPrefixes: SharedText;
   /** Declares the same prefix metrics, without any series. */
   private readonly withoutPrefixes: SharedText;
 
-  constructor({ member, metrics, usage }: MetricsPageDeps) {
+  constructor({ member, metrics, usage, certificates }: MetricsPageDeps) {
     const pageWith = (prefixes: Parameters<typeof registerUsageMetrics>[1]): SharedText => {
       const registry = new Registry();
       registerUsageMetrics(registry, prefixes);
@@ -29,32 +35,33 @@ export class MetricsPage {
       return new SharedText(text, member.world.clock);
     };
     this.member = member;
+    this.certificates = certificates;
     this.withPrefixes = pageWith((limit) => usage.prefixes(limit));
     this.withoutPrefixes = pageWith(() => Promise.resolve([]));
-  }
-
-  async textFor(request: HttpRequest, port: Port): Promise<string> {
-    const maySee = await this.maySeePrefixes(request, port);
-    return (maySee ? this.withPrefixes : this.withoutPrefixes).get();
   }
 
   /**
    * An invalid token still gets all other metrics, so that monitoring survives an expired token.
    */
-  private async maySeePrefixes(
-    { headers, certificateCommonName }: HttpRequest,
-    port: Port,
-  ): Promise<boolean> {
+  async textFor(request: HttpRequest, port: Port): Promise<string> {
+    const isAdmin = await isAdministrator(this.member, request);
+    const page = isAdmin || this.arePrefixesPublic(port) ? this.withPrefixes : this.withoutPrefixes;
+    return `${await page.get()}\n${await this.outdatedClients(isAdmin)}`;
+  }
+
+  private outdatedClients(withNames: boolean): Promise<string> {
+    const registry = new Registry();
+    const clients = this.certificates.live?.clients.report();
+    const shown = clients && !withNames ? withoutNames(clients) : clients;
+    registerOutdatedClientMetrics(registry, () => shown?.outdated ?? []);
+    return registry.metrics();
+  }
+
+  private arePrefixesPublic(port: Port): boolean {
     const { access, config } = this.member;
-    if (config.metricsPublicPrefixes) return true;
     // Without users, the right to read keys is the right to connect to a port that serves them.
     const servesKeys =
       port === 'client' && (config.enableGrpcGateway || config.listenClientHttpUrls.length === 0);
-    if (!access.isEnabled) return servesKeys || certificateCommonName !== undefined;
-    const header = (name: string) => (name === 'authorization' ? headers[name] : undefined);
-    return access.requireRoot({ header, certificateCommonName }).then(
-      () => true,
-      () => false,
-    );
+    return config.metricsPublicPrefixes || (!access.isEnabled && servesKeys);
   }
 }

@@ -4,7 +4,7 @@ import { formatId } from '../../base/index.ts';
 import type { PeerTransport } from '../../peer/index.ts';
 import type { TlsPolicy } from '../../server-flags/tls-policy.ts';
 import type { TlsSummary } from '../../tls/tls-material.ts';
-import type { ClientCertificates } from '../../wire/client-certificates.ts';
+import { withoutNames, type ClientCertificates } from '../../wire/client-certificates.ts';
 import type { Member } from '../member/member.ts';
 import type { LiveTls } from '../../tls/index.ts';
 
@@ -18,6 +18,7 @@ export interface TlsReport {
   /** The client-facing and peer certificates. */
   readonly server: TlsSummary | null;
   readonly peer: TlsSummary | null;
+  /** Without names and addresses, because the probe port has no authentication. */
   readonly clients: ClientCertificates | null;
   /** The peer URLs that this member has for every member, including itself, by member ID. */
   readonly knownAdvertise: { readonly peer: Readonly<Record<string, readonly string[]>> };
@@ -39,7 +40,7 @@ export function tlsReport(
     advertise: { peer: own?.peerUrls ?? [], client: own?.clientUrls ?? [] },
     server: live?.server.current?.summary() ?? null,
     peer: live?.peer.current?.summary() ?? null,
-    clients: live?.clients.report() ?? null,
+    clients: live === undefined ? null : withoutNames(live.clients.report()),
     knownAdvertise: {
       peer: Object.fromEntries(members.map((one) => [formatId(one.id), one.peerUrls])),
     },
