@@ -5,6 +5,13 @@ export interface EntryId {
   readonly term: number;
 }
 
+/** How far a disk has come. Neither number ever decreases on an intact disk. */
+export interface DiskPosition {
+  readonly term: number;
+  /** The last entry that is both durable and committed. */
+  readonly index: number;
+}
+
 /** The bootstrap entries of term 1 are created by each member, so their bytes may differ. */
 export const FIRST_ELECTED_TERM = 2;
 

@@ -2,16 +2,9 @@
 import type { MemberId } from '../base/index.ts';
 import { decode } from '../wire/index.ts';
 import { ConfChange, ConfChangeType } from '../wire/gen/raft.ts';
-import type { EntryId } from './entry-id.ts';
+import type { DiskPosition, EntryId } from './entry-id.ts';
 import type { Leader } from './leader.ts';
 import type { State } from './state.ts';
-
-/** How far a disk has come. Neither number ever decreases on an intact disk. */
-export interface DiskPosition {
-  readonly term: number;
-  /** The last entry that is both durable and committed. */
-  readonly index: number;
-}
 
 export interface PeerReport {
   readonly from: MemberId;

@@ -1,11 +1,11 @@
 // The state that all roles share (term, vote, members and log), and how much of it is durable.
 import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
 import type { Entry, HardState, Message, Snapshot } from '../wire/gen/raft.ts';
+import type { DiskPosition } from './entry-id.ts';
 import { HistoryGate } from './gate.ts';
 import { Join } from './join.ts';
 import type { Log } from './log.ts';
 import { DEFAULT_LIMITS, type Limits, type LinkState, type ReplicaOptions } from './options.ts';
-import type { DiskPosition } from './peer-report.ts';
 import { newMessage } from './protocol.ts';
 
 /**

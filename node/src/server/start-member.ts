@@ -158,13 +158,11 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
   const components = await openComponents({ ...args, onCopyReady });
   const { member, tasks, calls, metrics, transport, router, tracing, audit, lock } = components;
   await transport.listen(config.listenPeerUrls);
-  // A pod has already searched for its peers.
-  const peersHadTime = config.kubernetes === undefined ? awaitPeers(member) : undefined;
+  const peersHadTime = awaitPeers(member);
   await tasks.checkBeforeServing();
   await defragmentAtStart(member);
   const health = new HealthStatus(config.featureGates.stopGrpcServiceOnDefrag);
   const ports = clientPorts(components, args, health);
-  ports.register(archiveService(member, tasks.archiving));
   await ports.start();
   await peersHadTime;
   member.start(router);
@@ -223,7 +221,7 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
 }
 
 function clientPorts(
-  { member, calls, metrics, transport, router, tracing, audit, forUsage }: Components,
+  { member, tasks, calls, metrics, transport, router, tracing, audit, forUsage }: Components,
   { certificates, startup }: Pick<StartArgs, 'certificates' | 'startup'>,
   health: HealthStatus,
 ): ClientPorts {
@@ -249,6 +247,7 @@ function clientPorts(
   ports.register(healthService(health));
   ports.register(usage.service());
   ports.register(migrationService(member, calls));
+  ports.register(archiveService(member, tasks.archiving));
   return ports;
 }
 

@@ -175,6 +175,13 @@ export class Machine {
           replica.propose([changeEntry(event.change)]);
         return;
       }
+      default:
+        return this.handleDisk(event, process);
+    }
+  }
+
+  private handleDisk(event: Event, process: Process): void {
+    switch (event.kind) {
       case 'backUp':
         this.backup = copyOf(this.disk);
         return;
@@ -190,8 +197,7 @@ export class Machine {
         this.persist(event.keeps, process);
         this.disk.recoverDatabase(event.keepsDatabase);
         return this.start();
-      case 'boot':
-      case 'join':
+      default:
     }
   }
 

@@ -24,6 +24,7 @@ export function peerWaitMs({ listenPeerUrls }: Pick<ServerConfig, 'listenPeerUrl
 /** Call when the peer port has opened. Resolves when the member may start. */
 export async function awaitPeers({ config, replica, world }: Member): Promise<void> {
   if (config.forceNewCluster || !replica.isOnlyVoter) return;
-  const waitMs = peerWaitMs(config);
+  // A pod has already searched for its peers.
+  const waitMs = config.kubernetes === undefined ? peerWaitMs(config) : 0;
   if (waitMs > 0) await pause(world.clock, waitMs);
 }
