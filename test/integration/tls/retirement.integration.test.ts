@@ -23,45 +23,19 @@ const UPGRADE = [
   '\r\n',
 ].join('\r\n');
 
-test('a client with new files sees no failure, and the others are named and then disconnected', async () => {
-  const old = await Authority.create('old');
-  const next = await Authority.create('next');
-  const oldPair = await old.issueServer(PEER_NAME);
-  const nextPair = await next.issueServer(PEER_NAME);
-  const both = old.pem + next.pem;
-  const sides = (pair: PemPair, trust: string) => ({
-    server: { pair, trust },
-    peer: { pair, trust },
-  });
-  const cluster = await LiveCluster.start(2, { policy: MUTUAL, ...sides(oldPair, both) });
-  onTestFinished(() => cluster.stop());
-  await cluster.untilFollowed(MUTUAL);
-  const member = cluster.member(0);
-  const tls = await writeUser(cluster.directory, old, both);
-  using client = new Client({ endpoints: cluster.endpoints('https'), tls });
-  await eventually('a write', () => client.put('first', ''));
-  const writer = new Writer(client, { concurrency: 2 });
-  const open = async (url: string, { certificate: cert, key }: PemPair, request: string) => {
-    const socket = connect({
-      host: '127.0.0.1',
-      port: Number(new URL(url).port),
-      cert,
-      key,
-      ca: both,
-    });
-    socket.on('error', () => socket.destroy()).write(request);
-    expect(String(await once(socket, 'data'))).toMatch(/^HTTP\/1.1 (101|200)/);
-    return socket;
-  };
-  const webSocket = await open(member.clientUrl, await old.issueClient('stale'), UPGRADE);
-  const current = await open(member.clientUrl, await next.issueClient('current'), UPGRADE);
+interface Rotation {
+  readonly cluster: LiveCluster;
+  readonly client: Client;
+  /** The files of root. */
+  readonly tls: TlsOptions;
+  readonly next: Authority;
+  readonly both: string;
+  readonly oldCas: readonly string[];
+}
 
-  await writeUser(cluster.directory, next, both);
-  const oldCas = [new X509Certificate(old.pem).fingerprint256.replaceAll(':', '').toLowerCase()];
-  const before = (await cluster.report(member)).peer.leaf;
-  for (const { directory } of cluster.members)
-    directory.update({ policy: JSON.stringify({ ...MUTUAL, oldCas }), ...sides(nextPair, both) });
-  await cluster.untilAll('the new certificates', ({ peer }) => peer.leaf !== before);
+async function expectNamesOnlyForAdministrators(rotation: Rotation): Promise<void> {
+  const { cluster, client, tls, next, both, oldCas } = rotation;
+  const member = cluster.member(0);
   const endpoint = cluster.endpoints('https')[0]!;
   const seriesIn = (metrics: string) => metrics.match(/user=.*reason="old-ca"/g)?.join();
   const seriesFor = async (files: TlsOptions) =>
@@ -105,6 +79,48 @@ test('a client with new files sees no failure, and the others are named and then
   await expect.poll(() => usersFor(tenant)).toEqual(['(hidden)']);
   expect([await seriesFor(tenant), await seriesFor(tls)]).toEqual([hidden, named]);
   expect(await usersFor(tls)).toEqual(['stale']);
+}
+
+test('a client with new files sees no failure, and the others are named and then disconnected', async () => {
+  const old = await Authority.create('old');
+  const next = await Authority.create('next');
+  const oldPair = await old.issueServer(PEER_NAME);
+  const nextPair = await next.issueServer(PEER_NAME);
+  const both = old.pem + next.pem;
+  const sides = (pair: PemPair, trust: string) => ({
+    server: { pair, trust },
+    peer: { pair, trust },
+  });
+  const cluster = await LiveCluster.start(2, { policy: MUTUAL, ...sides(oldPair, both) });
+  onTestFinished(() => cluster.stop());
+  await cluster.untilFollowed(MUTUAL);
+  const member = cluster.member(0);
+  const tls = await writeUser(cluster.directory, old, both);
+  using client = new Client({ endpoints: cluster.endpoints('https'), tls });
+  await eventually('a write', () => client.put('first', ''));
+  const writer = new Writer(client, { concurrency: 2 });
+  const open = async (url: string, { certificate: cert, key }: PemPair, request: string) => {
+    const socket = connect({
+      host: '127.0.0.1',
+      port: Number(new URL(url).port),
+      cert,
+      key,
+      ca: both,
+    });
+    socket.on('error', () => socket.destroy()).write(request);
+    expect(String(await once(socket, 'data'))).toMatch(/^HTTP\/1.1 (101|200)/);
+    return socket;
+  };
+  const webSocket = await open(member.clientUrl, await old.issueClient('stale'), UPGRADE);
+  const current = await open(member.clientUrl, await next.issueClient('current'), UPGRADE);
+
+  await writeUser(cluster.directory, next, both);
+  const oldCas = [new X509Certificate(old.pem).fingerprint256.replaceAll(':', '').toLowerCase()];
+  const before = (await cluster.report(member)).peer.leaf;
+  for (const { directory } of cluster.members)
+    directory.update({ policy: JSON.stringify({ ...MUTUAL, oldCas }), ...sides(nextPair, both) });
+  await cluster.untilAll('the new certificates', ({ peer }) => peer.leaf !== before);
+  await expectNamesOnlyForAdministrators({ cluster, client, tls, next, both, oldCas });
 
   const peer = await open(
     member.peerUrl,

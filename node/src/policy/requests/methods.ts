@@ -13,6 +13,7 @@ const VERBS: Readonly<Record<string, string>> = {
   'Archive/ReadLog': 'archive',
   'Archive/Report': 'archive',
   'Archive/Status': 'status',
+  'Archive/Origin': 'status',
   'Migration/Finalize': 'migrate',
   'Health/Check': 'health',
   'Health/List': 'health',
