@@ -9,6 +9,7 @@ const NAMES = /^binnacle-(backup|secondary|archive|bootstrap|config)$/;
 
 const VALUES = {
   image: { tag: '1' },
+  tls: { oldCaIdleMinutes: 60, rotateInBackground: true },
   backup: {
     enabled: true,
     continuous: true,

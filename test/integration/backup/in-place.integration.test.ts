@@ -204,7 +204,8 @@ test('a backup is restored as a new cluster', async () => {
   const initial = 'a=http://127.0.0.1:1,b=http://127.0.0.1:2';
   const args = ['--data-dir', dataDir, '--initial-cluster', initial];
   const outcome = await binnacle('restore', '--from', destination, ...args);
-  expect(outcome.stdout).toContain(`${KEYS + 1} keys, revision ${saved + BILLION}`);
+  // The earlier restores of this backup have used the revisions after the first bump.
+  expect(outcome.stdout).toContain(`${KEYS + 1} keys, revision ${saved + 2 * BILLION}`);
   for (const name of ['a', 'b']) {
     expect(existsSync(join(dataDir, name, 'member', 'snap', 'db'))).toBe(true);
   }
