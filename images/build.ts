@@ -102,7 +102,7 @@ function nextSteps(options: Options, tags: readonly string[]): string {
     return `Next: ${options.push ? '' : 'push the image with --push, or import its archive on the nodes.\n      Then '}replace etcd's image with ${options.tag} (docs/tasks/run-kubernetes.md)\n`;
   if (options.push)
     return `Pushed. To use it, set this in the configuration:\n  image: ${options.tag.replace(/^([^/]+)\/(.+):(.+)$/, '{ registry: $1, repository: $2, tag: "$3" }')}\n`;
-  return `Next: kind load image-archive ${archivePath(options, options.architectures[0]!)}\n      or push ${tags.join(' and ')} with --push, then npm run kit -- up\n`;
+  return `Next: kind load image-archive ${archivePath(options, options.architectures[0]!)}\n      or push ${tags.join(' and ')} with --push, then deploy it with Helm or Pulumi\n`;
 }
 
 await runScript(IMAGE, (flags) => main(readOptions(flags)));

@@ -8,7 +8,6 @@ import { ARGS, argsText } from './components/args-text.ts';
 import { VERSION } from '../node/src/cluster-config/index.ts';
 import { EVENTS_PAGE, eventsPage } from './reference/events-page.ts';
 import { referencePages } from '../node/reference/command-pages.ts';
-import { KIT_REFERENCE } from './kit/arguments.ts';
 
 const chart = fileURLToPath(new URL('../helm/binnacle/', import.meta.url));
 const readme = readFileSync(join(chart, 'README.md'), 'utf8');
@@ -16,7 +15,7 @@ for (const [path, text] of Object.entries(generatedFiles(readme)))
   writeFileSync(join(chart, path), text);
 writeFileSync(ARGS, await argsText());
 writeFileSync(EVENTS_PAGE, eventsPage());
-for (const [path, text] of Object.entries(await referencePages(KIT_REFERENCE)))
+for (const [path, text] of Object.entries(await referencePages()))
   writeFileSync(new URL(`../${path}`, import.meta.url), text);
 
 // `pulumi package add` reads the version from this manifest.

@@ -25,7 +25,7 @@ async function refuse(): Promise<void> {
   process.stderr.write(
     'binnacle up, status, stop and env manage a local development cluster and are not available in the image.\n' +
       'Run binnacle kubectl and static-pods from the npm package.\n' +
-      'Run a member with its flags (`binnacle --help`), or deploy a cluster with `npm run kit -- up`.\n' +
+      'Run a member with its flags (`binnacle --help`), or deploy a cluster with Helm or Pulumi.\n' +
       'To check this cluster, run `binnacle ctl endpoint status --cluster -w table` or `binnacle doctor`.\n',
   );
   process.exitCode = 2;

@@ -68,7 +68,7 @@ if (isFullRun) {
     expect(JSON.stringify(before)).not.toContain(STORAGE_LABEL);
     await expect(up(EPHEMERAL)).rejects.toThrow('storage.ephemeral: is true, but the members');
     await up({});
-    // Only an API server gives the Job a new name; the kit test covers that.
+    // Only an API server gives the Job a new name; test/e2e covers that.
     const lasting = Object.entries(before).filter(([name]) => !name.startsWith('batch_v1-job-'));
     expect(manifests()).toMatchObject(Object.fromEntries(lasting));
   });

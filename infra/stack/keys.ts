@@ -1,17 +1,9 @@
-// The stack configuration schema, shared by the Pulumi program and `npm run kit`: the cluster keys
-// plus the deployment target.
+// The stack configuration schema: the cluster keys plus the deployment target.
 import { z } from 'zod';
 import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
 import { checkKubernetesConfig, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
-import {
-  choice,
-  flag,
-  objectName,
-  section,
-  text,
-  wholeNumber,
-} from '../../node/src/cluster-config/fields.ts';
+import { choice, flag, objectName, section, text } from '../../node/src/cluster-config/fields.ts';
 import { image } from '../../node/src/cluster-config/pods.ts';
 import {
   problemsOf,
@@ -41,8 +33,6 @@ const stackShape = section({
     /** Builds the image and loads it into a kind cluster. */
     enabled: flag().default(false),
     kindCluster: text('the name of a kind cluster').default('binnacle'),
-    /** Worker nodes of a new kind cluster. With 0, pods run on the control plane. */
-    kindWorkers: wholeNumber('a number of nodes', 0, 9).default(3),
     platform: text('a platform, such as linux/amd64')
       .refine((value) => value === '' || architectureIn(value) !== undefined, {
         error: 'must be linux/amd64 or linux/arm64',
@@ -64,7 +54,7 @@ export interface StackSettings extends z.output<typeof stackShape> {
   readonly config: ClusterConfig;
 }
 
-/** What both engines pass to the build of the image. */
+/** The arguments for the build of the image. */
 export const buildArgsOf = ({
   build: { platform, base, context },
   config,

@@ -17,11 +17,8 @@ interface CommandGroup {
   readonly commands: readonly Command[];
 }
 
-/**
- * Every command of `binnacle`, the kubectl plugin and the kit.
- * @param kit `npm run kit`
- */
-export async function commandGroups(kit: Program): Promise<CommandGroup[]> {
+/** Every command of `binnacle` and the kubectl plugin. */
+export async function commandGroups(): Promise<CommandGroup[]> {
   const groups = await Promise.all(
     ENTRIES.map(async (entry) => {
       const { program, commands } = await commandsOf(entry);
@@ -29,17 +26,13 @@ export async function commandGroups(kit: Program): Promise<CommandGroup[]> {
       return { title, summary: entry.summary, program, commands };
     }),
   );
-  const summary = 'Deploy and operate a cluster from a clone of the repository';
-  return [
-    ...groups.filter(({ commands }) => commands.length > 0),
-    { title: 'npm run kit', summary, program: kit, commands: kit.commands },
-  ];
+  return groups.filter(({ commands }) => commands.length > 0);
 }
 
 /** Page contents by path from the repository root. */
-export async function referencePages(kit: Program): Promise<Record<string, string>> {
+export async function referencePages(): Promise<Record<string, string>> {
   return {
-    'docs/reference/commands.md': commandsPage(await commandGroups(kit)),
+    'docs/reference/commands.md': commandsPage(await commandGroups()),
     'docs/reference/server-flags.md': serverFlagsPage(),
     'docs/reference/local-settings.md': localKeysPage(),
   };
@@ -66,8 +59,7 @@ function commandsPage(groups: readonly CommandGroup[]): string {
   ]);
 }
 
-const titleOf = (program: Program, { name }: Command): string =>
-  `${program.name.replace(/ --$/, '')} ${name}`;
+const titleOf = (program: Program, { name }: Command): string => `${program.name} ${name}`;
 
 const subcommands = ({ title, program, commands }: CommandGroup): Command[] =>
   commands.filter((command) => titleOf(program, command) !== title);

@@ -9,7 +9,6 @@ import { Namespace } from './cluster/namespace.ts';
 import { print } from './commands.ts';
 import { Argo } from './installers/argo.ts';
 import { Helm } from './installers/helm.ts';
-import { Kit } from './installers/kit.ts';
 import { Pulumi } from './installers/pulumi.ts';
 import { Store } from './store/store.ts';
 
@@ -18,7 +17,6 @@ const INSTALLERS = {
   helm4: (namespace: Namespace) => new Helm(namespace, 'helm4'),
   pulumi: (namespace: Namespace) => new Pulumi(namespace),
   argo: (namespace: Namespace) => new Argo(namespace),
-  kit: (namespace: Namespace) => new Kit(namespace),
 };
 type InstallerName = keyof typeof INSTALLERS;
 

@@ -7,13 +7,11 @@ import { runProgram, type Program } from '../../node/src/terminal/commands.ts';
 import { parseLine } from '../../node/src/terminal/flags.ts';
 import { ENTRIES } from '../../node/src/cli/programs.ts';
 import { dispatch } from '../../node/src/cli/dispatch.ts';
-import { kitProgram } from '../../infra/kit/arguments.ts';
 import { programFor } from '../../node/src/kubectl/plugin.ts';
 
 const loaded = await Promise.all(ENTRIES.map(async ({ load }) => (await load?.()) ?? ABOUT));
 const plugin = programFor(() => '');
-const kit = kitProgram(() => Promise.reject(new Error('the command ran')));
-const programs = [...new Set(loaded), plugin, kit];
+const programs = [...new Set(loaded), plugin];
 
 let printed = '';
 beforeEach(() => {

@@ -127,7 +127,6 @@ describe('commands', () => {
     ['npm run strat', 'no script'],
     ['npm start -- --detached', 'unknown flag'],
     ['npm run sim -- --sead 7', 'reads no --sead'],
-    ['npm run kit -- scale five', 'scale requires'],
     ['npx vitest run --project units', 'no project'],
     ['node_modules/.bin/node test/none.ts', 'there is no test/none.ts'],
     ['helm install binnacle CHART --set tls.mode=plain,member=3', 'no key member'],

@@ -9,9 +9,8 @@ import { FLAG_SPECS } from '../../node/src/server-flags/flag-specs.ts';
 import { checkRunnable } from './runnable.ts';
 import { textOf } from './tree.ts';
 import { commandsIn } from './typed-commands.ts';
-import { KIT_REFERENCE } from '../../infra/kit/arguments.ts';
 
-const all = (await commandGroups(KIT_REFERENCE)).flatMap(({ program, commands }) =>
+const all = (await commandGroups()).flatMap(({ program, commands }) =>
   commands.map((command) => ({ title: `${program.name} ${command.name}`, program, command })),
 );
 
@@ -97,6 +96,6 @@ test('wrapped text never starts a line with a flag', () => {
 });
 
 test('the reference pages are current: npm run generate', async () => {
-  for (const [path, text] of Object.entries(await referencePages(KIT_REFERENCE)))
+  for (const [path, text] of Object.entries(await referencePages()))
     expect(textOf(path), path).toBe(text);
 });

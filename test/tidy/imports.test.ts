@@ -262,7 +262,6 @@ const ENTRIES = new Map([
   ['test/simulation/mutants/preload.ts', 'test/simulation/mutants/test-file.ts, by URL'],
   ['images/build.ts', 'npm run image'],
   ['images/release/run.ts', 'npm run release'],
-  ['infra/kit/main.ts', 'npm run kit'],
   ['images/binnacle/entry.ts', 'images/bundle.ts, by path'],
   ['images/bitnami/entry.ts', 'images/bundle.ts, by path'],
   ['node/src/cli/bitnami/testing/member.ts', 'root-password.extra.test.ts, by path'],

@@ -8,7 +8,6 @@ import { parseCommandLine } from '../../node/src/base/index.ts';
 import { FLAG_SPECS } from '../../node/src/server-flags/flag-specs.ts';
 import { IMAGE } from '../../images/options.ts';
 import { RELEASING } from '../../images/release/options.ts';
-import { kitProgram } from '../../infra/kit/arguments.ts';
 import { programFor } from '../../node/src/kubectl/plugin.ts';
 import { isTest, isThere, sources, textOf } from './tree.ts';
 import { commandsIn } from './typed-commands.ts';
@@ -17,7 +16,6 @@ type Words = readonly string[];
 
 /** `kubectl binnacle`, which is not run. */
 const PLUGIN = programFor(() => '');
-const KIT = kitProgram(() => Promise.resolve(0));
 const scriptsOf = (path: string) =>
   (JSON.parse(textOf(path)) as { scripts: Record<string, string> }).scripts;
 const scripts = { ...scriptsOf('infra/package.json'), ...scriptsOf('package.json') };
@@ -112,18 +110,9 @@ async function checkNpm(args: Words): Promise<void> {
     return;
   }
   const behind = args.includes('--') ? args.slice(args.indexOf('--') + 1) : [];
-  if (name === 'kit') return checkKit(behind);
   const ofImages = [IMAGE, RELEASING].find((one) => one.name === name);
   if (ofImages !== undefined) return void parseLine(behind, ofImages.flags);
   await checkRunnable([...commandsIn(script).at(-1)!, ...behind]);
-}
-
-/** The kit's commands validate their arguments first, and this instance then does nothing. */
-async function checkKit(argv: Words): Promise<void> {
-  checkProgram(KIT, argv);
-  const { command, rest } = findCommand(KIT, argv);
-  const { words, flags } = parseLine(rest, [...(command?.flags ?? []), ...KIT.flags]);
-  await command?.run(words, flags);
 }
 
 /** For `node FILE --flags`, each flag must appear in the file's directory. */

@@ -1,5 +1,5 @@
-// The commands that read a backup destination, which `kubectl binnacle` and `npm run kit` pass on
-// to `binnacle backup`.
+// The commands that read a backup destination, which `kubectl binnacle` passes on to
+// `binnacle backup`.
 import { backupSelector } from '../terminal/arguments.ts';
 import { UsageError } from '../terminal/errors.ts';
 import {

@@ -1,4 +1,4 @@
-// The flags of `restore` and `rotate`, which `kubectl binnacle` and `npm run kit` share.
+// The flags of `kubectl binnacle restore` and `rotate`.
 import { backupSelector } from '../terminal/arguments.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';

@@ -158,7 +158,7 @@ function containerProblem({ metadata, status }: Workload, kubectl: string): Foun
 
 function imageFix(image: string): string {
   return image.startsWith('localhost/')
-    ? `The node does not have ${image}, and cannot pull from localhost. Set image.registry and image.tag to an image that you have pushed (\`npm run image -- --tag … --push\`); on kind, \`npm run kit -- up --target kind\` builds and loads it.`
+    ? `The node does not have ${image}, and cannot pull from localhost. Set image.registry and image.tag to an image that you have pushed (\`npm run image -- --tag … --push\`); on kind, load it with \`kind load docker-image\`.`
     : `Check that ${image} exists and that the nodes can reach its registry. Correct image.registry, image.repository or image.tag; a private registry needs image.pullSecrets.`;
 }
 

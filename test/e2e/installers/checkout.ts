@@ -1,5 +1,4 @@
-// A copy of the checkout: the kit writes to its configuration file, and the test changes the
-// source.
+// A copy of the checkout: Pulumi writes to its configuration file, and tests change the source.
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, lstatSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -14,7 +14,7 @@ async function operate(db: Store): Promise<void> {
 
 scenario(
   'deploy, scale, rotate and restore',
-  { always: ['helm', 'pulumi'], all: ['helm4', 'argo', 'kit'] },
+  { always: ['helm', 'pulumi'], all: ['helm4', 'argo'] },
   async (db) => {
     await db.install({ backup: { enabled: true } });
     await operate(db);

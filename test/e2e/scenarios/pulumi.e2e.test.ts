@@ -66,13 +66,6 @@ scenario(
       assert.match(db.output, /the old one stays trusted until no client has used it/);
       assert.equal(await namespace.field('pdb/binnacle', '.spec.maxUnavailable'), '1');
       assert.doesNotMatch(db.output, /ExperimentalWarning/);
-
-      const scale =
-        'cd ..; unset PULUMI_CONFIG_PASSPHRASE; npm run kit -- scale 3 --yes --target kind';
-      db.config = { ...db.config, members: 3 };
-      await db.step('scale the same stack with the kit', {}, async () =>
-        assert.match(await pulumi.shell(scale), /Updating \(kind\)/),
-      );
     }
     await pulumi.run('stack', 'rename', 'renamed');
     await db.uninstall();

@@ -33,7 +33,6 @@ const text = (more: Partial<RestorePlan>, safety?: string): string =>
 
 test("shows the backup's age and state, and what would be lost", () => {
   const told = text({}, '/backups');
-  // infra/kit/operations.ts reads here which one was confirmed.
   expect(told).toMatch(
     /^ +backup +20261121T110000Z-abcdef, saved 60 minutes ago from shop\/m1, NOT/m,
   );
