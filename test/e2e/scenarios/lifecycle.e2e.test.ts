@@ -24,7 +24,7 @@ scenario(
 
 scenario(
   'upgrade the last release, operate it, and roll back',
-  { all: ['helm', 'pulumi'] },
+  { always: ['helm'], all: ['pulumi'] },
   async (db) => {
     await db.useVersion(LAST_RELEASE);
     await db.install({ backup: { enabled: true } });
