@@ -21,7 +21,6 @@ import {
   choiceOf,
 } from './backup/flags.ts';
 import { settingsOf } from './backup/settings.ts';
-import { checkZone } from './backup/time.ts';
 import { openWatched } from './backup/watched-destination.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
@@ -151,7 +150,6 @@ async function runRestore(args: readonly string[], flags: Flags): Promise<void> 
   if (isPath && !flags.isGiven('from'))
     throw new UsageError(`${name} is a location, not the name of a backup; use --from ${name}`);
   const wanted = choiceOf(flags, 'revision', args);
-  if (wanted.time !== undefined) checkZone(flags, 'time');
   if (wanted.name !== undefined) rejectFlags(flags, ['timeline'], 'with a backup name');
   if (flags.bool('undo')) checkUndo(args, flags);
   const mode = modeOf(flags);

@@ -117,7 +117,7 @@ describe.skipIf(versitygw === undefined)('point-in-time recovery', { timeout: TI
       restore('--time', before.slice(0, -1), '--data-dir', dataDir),
       restore('--time=2020-01-01T00:00:00Z', '--data-dir', dataDir),
     ]);
-    expect(zoneless.stderr).toContain('has no time zone');
+    expect(zoneless.stderr).toContain('with a time zone');
     expect(early).toMatchObject({ code: 1, stderr: expect.stringContaining('before the first') });
     expect(existsSync(dataDir)).toBe(false);
   });

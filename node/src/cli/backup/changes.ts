@@ -29,7 +29,7 @@ import {
   timelineOf,
 } from './archive-flags.ts';
 import { KEY_FILE } from './flags.ts';
-import { checkZone, timeOf } from './time.ts';
+import { timeOf } from './time.ts';
 
 export const CHANGES_FLAGS: readonly FlagSpec[] = [
   ...SELECTION_FLAGS,
@@ -85,7 +85,6 @@ export async function printChanges(
 
 export function boundOf(flags: Flags, name: string): number | undefined {
   if (!flags.isGiven(name)) return undefined;
-  checkZone(flags, name);
   return timeOf(flags, name).getTime();
 }
 

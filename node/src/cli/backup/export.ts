@@ -20,7 +20,6 @@ import { note } from '../../terminal/progress.ts';
 import { accessOf, selectedKit } from './cluster.ts';
 import { choiceFlags, choiceOf } from './flags.ts';
 import { settingsOf } from './settings.ts';
-import { checkZone } from './time.ts';
 import { openWatched } from './watched-destination.ts';
 
 export async function runExport(given: string, flags: Flags): Promise<void> {
@@ -36,7 +35,6 @@ export async function runExport(given: string, flags: Flags): Promise<void> {
   }
   const settings = await settingsOf(given, flags, kit);
   const key = await readKey(settings);
-  if (flags.text('time') !== '') checkZone(flags, 'time');
   using destination = await openWatched(settings.url);
   const { label } = destination;
   const catalog = await loadCatalog(destination);
