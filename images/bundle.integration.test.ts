@@ -31,8 +31,7 @@ const loadedLater = (name: string): string[] =>
 test('every lazily loaded file loads', async () => {
   // The entry file loads the command line, which would start running.
   const [commandLine = ''] = loadedLater(PROGRAM);
-  // @peculiar/x509 is last, because it requires platform/x509/reflect-metadata.ts to be loaded
-  // first.
+  // @peculiar/x509 is last, because it requires reflect-metadata to be loaded first.
   const isLast = (name: string): boolean => texts.get(name)!.includes('// node_modules/tsyringe/');
   const files = [...texts.keys()]
     .filter((name) => name !== PROGRAM)

@@ -4,7 +4,6 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { parse } from 'yaml';
-import { withLineFeeds } from '../../../node/src/base/text-decoding.ts';
 import { readTextFileSync } from '../../../node/src/platform/user-files.ts';
 
 /**
@@ -37,7 +36,7 @@ export function kubeconfigFiles({
 /** Returns undefined if the file is unreadable, which the provider reports. */
 function contextsOf(path: string): string[] | undefined {
   try {
-    const { contexts } = parse(withLineFeeds(readTextFileSync(path, 'configuration'))) as {
+    const { contexts } = parse(readTextFileSync(path, 'configuration')) as {
       contexts?: { name?: unknown }[];
     }; // checked below
     return (contexts ?? []).flatMap(({ name }) => (typeof name === 'string' ? [name] : []));

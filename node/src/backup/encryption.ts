@@ -17,8 +17,9 @@ import {
   randomBytes,
   timingSafeEqual,
 } from 'node:crypto';
-import { decodeText, messageOf, present } from '../base/index.ts';
+import { messageOf, present } from '../base/index.ts';
 import { readBinaryFile } from '../platform/index.ts';
+import { decodeText } from '../platform/user-text.ts';
 import { BackupError } from './errors.ts';
 import { inPieces, streamOf, type Pieces } from './pieces.ts';
 
@@ -31,7 +32,6 @@ const SALT_BYTES = 32;
 const HEADER_BYTES = MAGIC.length + 4 + SALT_BYTES;
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
-const BASE64_KEY_LENGTH = 43;
 const CHUNK_BYTES = 64 * 1024;
 const LARGEST_CHUNK_BYTES = 16 * 1024 * 1024;
 const HKDF_INFO = 'binnacle backup v1';
@@ -85,7 +85,7 @@ export function decryptionKey(
 async function keysInFile(path: string): Promise<Buffer[]> {
   let keys: (Buffer | undefined)[];
   try {
-    keys = keysIn(await readBinaryFile(path, 'key'), path);
+    keys = keysIn(await readBinaryFile(path, 'key'));
   } catch (error) {
     throw new BackupError('Key', `cannot read the key file: ${messageOf(error)}`, { cause: error });
   }
@@ -95,7 +95,7 @@ async function keysInFile(path: string): Promise<Buffer[]> {
     : `${path} holds no key`;
   throw new BackupError(
     'Key',
-    `${problem}: expected 32 bytes, either raw or as a line of hex or base64. Create a key with: openssl rand -hex 32`,
+    `${problem}: expected 32 bytes, either raw or as a line of hex or base64 in UTF-8. Create a key with: openssl rand -hex 32`,
   );
 }
 
@@ -105,23 +105,11 @@ export function sealingKey(bytes: Buffer): SealingKey {
 }
 
 /** At least one element; undefined stands for a line that is not a key. */
-function keysIn(content: Buffer, path: string): (Buffer | undefined)[] {
+function keysIn(content: Buffer): (Buffer | undefined)[] {
   // A raw key is never decoded, even if it happens to start like a byte order mark.
   if (content.length === KEY_BYTES) return [content];
-  // Latin-1 first: existing key files may be padded with single-byte no-break spaces.
-  const keys = keysInText(content.toString('latin1'));
-  if (!keys.includes(undefined)) return keys;
-  try {
-    return keysInText(decodeText(content, path));
-  } catch (error) {
-    // A raw key of the wrong length is not an encoding problem.
-    if (content.length < BASE64_KEY_LENGTH) return [undefined];
-    throw error;
-  }
-}
-
-function keysInText(text: string): (Buffer | undefined)[] {
-  return text.trim().split(/\s+/).map(keyInText);
+  // A no-break space in Latin-1 is not valid UTF-8.
+  return decodeText(content).replaceAll('\uFFFD', ' ').trim().split(/\s+/).map(keyInText);
 }
 
 function keyInText(text: string): Buffer | undefined {

@@ -28,7 +28,7 @@ it.each(['efbbbf', 'fffe', 'feff', '00'])('keeps a raw key that starts with %s',
 });
 
 it('explains an unusable key file', async () => {
-  await expect(keyOf(Buffer.from(KEY.toString('hex'), 'utf16le'))).rejects.toThrow('UTF-16');
+  await expect(keyOf(Buffer.from(KEY.toString('hex'), 'utf16le'))).rejects.toThrow('in UTF-8');
   await expect(keyOf(Buffer.alloc(33, 0xfe))).rejects.toThrow('32 bytes');
   await expect(readKeyFile('/dev/zero')).rejects.toThrow('/dev/zero is larger than 1 MiB');
 });

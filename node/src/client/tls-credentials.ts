@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { connect, type ConnectionOptions, type SecureContext } from 'node:tls';
 import { CallCredentials, ChannelCredentials, type experimental } from '@grpc/grpc-js';
-import { normalizePem, readPemFileSync } from '../platform/user-files.ts';
+import { pemOf, readPemFileSync } from '../platform/user-files.ts';
 import { checkServerName } from '../platform/x509/names.ts';
 import {
   createTlsContext,
@@ -139,7 +139,7 @@ function isEqual(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean 
 /** Reads the certificates and key from bytes or files. */
 function readPem({ ca, caFile, cert, certFile, key, keyFile }: TlsOptions) {
   const read = (field: keyof TlsPem, bytes?: Uint8Array, file?: string): Buffer | undefined => {
-    if (bytes !== undefined) return normalizePem(bytes, `tls.${field}`);
+    if (bytes !== undefined) return pemOf(bytes);
     if (file === undefined) return undefined;
     return readPemFileSync(file, field === 'key' ? 'key' : 'certificate');
   };

@@ -122,23 +122,14 @@ describe('flag values', () => {
   });
 });
 
-it('cluster.yaml can have CR line ends', () => {
-  expect(parseClusterConfig('# five\rmembers: 5\rname: a\r', 'c.yaml').members).toBe(5);
-  expect(() => parseClusterConfig('name: a\rmembers: x\r', 'c.yaml')).toThrow(/^c\.yaml:2:1: /);
-});
-
 it.each([
-  ['members:\u00a05\n', '1:9: has a no-break space (U+00A0)'],
-  ['name: a\nmembers:\u00a05\n', '2:9: has a no-break space (U+00A0)'],
-  ['members\u00a0: 5\n', '1:8: has a no-break space (U+00A0)'],
-  ['members: 5\u00a0\n', '1:11: has a no-break space (U+00A0)'],
-  ['members: 5\u202f# five\n', '1:11: has a no-break space (U+202F)'],
-  ['tls:\n\u00a0\u00a0mode: plain\n', '2:1: has a no-break space (U+00A0)'],
-  ['extraFlags:\n  -\u00a0--log-level=debug\n', '2:4: has a no-break space (U+00A0)'],
-  ['members:\u30005\n', '1:9: has a Unicode space (U+3000)'],
-  ['\u200bmembers: 5\n', '1:1: has a Unicode space (U+200B)'],
-])('an unusual space in %j is reported as the cause', (text, problem) => {
-  expect(() => parseClusterConfig(text, 'c.yaml')).toThrow(`c.yaml:${problem}`);
+  ['members:\u00a05\n', 'the file has a no-break space'],
+  ['members\u00a0: 5\n', 'the key members.* has a no-break space'],
+  ['tls:\n\u00a0\u00a0mode: plain\n', 'the key .*mode has a no-break space'],
+  ['podAnnotations: { a: M\ufffdller }\n', 'podAnnotations.a is not valid UTF-8.*Windows-1252'],
+  ['n\0a\0m\0e\0:\0 \0a\0', 'the file is not valid UTF-8.*UTF-16'],
+])('the error for %j names the cause', (text, problem) => {
+  expect(() => parseClusterConfig(text, 'c.yaml')).toThrow(new RegExp(`^c.yaml: ${problem}`));
 });
 
 it('a no-break space in a comment or a string is neither an error nor blamed for one', () => {

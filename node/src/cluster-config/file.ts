@@ -1,8 +1,7 @@
 // Parses and validates cluster.yaml, and reports errors with their positions.
 import { isMap, isScalar, LineCounter, parseDocument, isNode, type Document } from 'yaml';
 import type { z } from 'zod';
-import { messageOf, withLineFeeds } from '../base/index.ts';
-import { blamingSpaces } from '../server-flags/yaml-text.ts';
+import { messageOf, misreadIn } from '../base/index.ts';
 import { checkConfig, type ClusterConfig } from './index.ts';
 import { problemsOf } from './problems.ts';
 import { LOCAL_KEYS, localEffectOf } from './local-keys.ts';
@@ -70,7 +69,7 @@ export function keysForKubernetes(text: string): string[] {
       if (value !== null && !hasLocal && !localEffectOf(key)) return [key];
       return typeof value === 'object' ? within(value, `${key}.`) : [];
     });
-  return within(parseDocument(withLineFeeds(text), { logLevel: 'error' }).toJS(), '');
+  return within(parseDocument(text, { logLevel: 'error' }).toJS(), '');
 }
 
 /**
@@ -78,20 +77,15 @@ export function keysForKubernetes(text: string): string[] {
  * @throws ConfigFileError if the text is not a valid configuration
  */
 export function parseClusterConfig(text: string, path: string): ClusterConfig {
-  const errorOf = (message: string): Error => new ConfigFileError([message]);
-  return blamingSpaces({ text, path }, errorOf, () => configOf(text, path));
-}
-
-function configOf(text: string, path: string): ClusterConfig {
   const lines = new LineCounter();
-  const document = parseDocument(withLineFeeds(text), {
+  const document = parseDocument(text, {
     lineCounter: lines,
     prettyErrors: false,
     logLevel: 'error',
   });
   if (document.errors.length > 0) {
     // One tab causes several errors, most of which do not mention it.
-    const tab = withLineFeeds(text).search(/^ *\t[ \t]*[^\s#]/m);
+    const tab = text.search(/^ *\t[ \t]*[^\s#]/m);
     if (tab >= 0)
       throw new ConfigFileError([
         `${path}:${lines.linePos(tab).line}:1: is not valid YAML: the line is indented with a tab; use spaces`,
@@ -110,6 +104,8 @@ function configOf(text: string, path: string): ClusterConfig {
     throw new ConfigFileError([
       `${path}: is empty; set at least the number of members, such as members: 5`,
     ]);
+  const misread = misreadIn(value);
+  if (misread !== undefined) throw new ConfigFileError([`${path}: ${misread}`]);
   const parsed = checkConfig(value);
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.flatMap((issue) => explain(issue, document, lines, path));
@@ -173,7 +169,7 @@ const rangeOf = (node: unknown) => (isNode(node) ? node.range?.[0] : undefined);
 /** The line number of a key in a valid file, or 0 if the key is not set. */
 export function lineOfKey(text: string, at: readonly string[]): number {
   const lines = new LineCounter();
-  const document = parseDocument(withLineFeeds(text), { lineCounter: lines });
+  const document = parseDocument(text, { lineCounter: lines });
   if ((document.getIn(at) ?? null) === null) return 0;
   const range = rangeOf(document.getIn(at, true));
   return range === undefined ? 0 : lines.linePos(range).line;

@@ -2,7 +2,7 @@
 // authentication is enabled without client certificates.
 import { join } from 'node:path';
 import { codeOf } from '../base/thrown.ts';
-import { readTextFileSync } from '../platform/user-files.ts';
+import { readBinaryFileSync, secretOf } from '../platform/user-files.ts';
 
 const DIRECTORY = 'login';
 
@@ -13,8 +13,10 @@ const DIRECTORY = 'login';
 export function readLogin(
   tlsDir: string,
 ): { readonly user: string; readonly password: string } | undefined {
-  const read = (name: string): string =>
-    readTextFileSync(join(tlsDir, DIRECTORY, name), 'password').replace(/\r?\n$/, '');
+  const read = (name: string): string => {
+    const path = join(tlsDir, DIRECTORY, name);
+    return secretOf(readBinaryFileSync(path, 'password'), path).replace(/\r?\n$/, '');
+  };
   try {
     return { user: read('username'), password: read('password') };
   } catch (error) {

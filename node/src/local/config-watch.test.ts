@@ -88,10 +88,10 @@ it('applies an edit that was saved as UTF-16', () => {
   expect([look(), look()]).toEqual([undefined, 3]);
 });
 
-it('reports invalid bytes once, with the line', () => {
-  fs.writeFileSync(file, 'members: 3\n# Müller\n', 'latin1');
+it('reports invalid bytes once, with the key', () => {
+  fs.writeFileSync(file, 'members: 3\nname: Müller\n', 'latin1');
   expect([look(), look(), look()]).toEqual([undefined, undefined, undefined]);
-  expect(heard).toEqual([expect.stringMatching(/cluster\.yaml: line 2 .*Windows-1252/)]);
+  expect(heard).toEqual([expect.stringMatching(/cluster\.yaml: name .*Windows-1252/)]);
 });
 
 it.each([

@@ -1,6 +1,6 @@
 // Keys, serial numbers, key identifiers and signatures for the certificates that Binnacle issues.
 import { createPrivateKey, randomBytes, webcrypto, KeyObject, createPublicKey } from 'node:crypto';
-import '../platform/x509/reflect-metadata.ts';
+import 'reflect-metadata';
 import type { Extension, PublicKey, X509CertificateGenerator } from '@peculiar/x509';
 
 /** Loaded on first use, to keep it out of the startup time. */

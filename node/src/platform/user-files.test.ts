@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { normalizePem, readTextFile, readTextFileSync, type FileKind } from './user-files.ts';
+import { pemOf, readTextFile, readTextFileSync, secretOf, type FileKind } from './user-files.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'user-files-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -54,28 +54,31 @@ it('reads /dev/stdin when it is a socket', () => {
   expect(String(execFileSync(process.execPath, ['-e', program], { input: 'a' }))).toBe('a\n');
 });
 
-describe('normalizePem', () => {
+describe('pemOf', () => {
   const pem = '-----BEGIN X-----\r\nAAAA\r\n-----END X-----\r\n';
 
   it.each(['utf8', 'utf16le'] as const)(
     'removes the marks of concatenated %s files',
     (encoding) => {
       const content = Buffer.from(`\uFEFF${pem}\uFEFF${pem}`, encoding);
-      expect(String(normalizePem(content, 'f'))).toBe(pem + pem);
+      expect(String(pemOf(content))).toBe(pem + pem);
     },
   );
 
-  it('keeps DER, and comments in any encoding', () => {
-    for (const content of ['\x30\x03\xef\xbb\xbf', `friendlyName: M\xfcller\n${pem}`])
-      expect(normalizePem(Buffer.from(content, 'latin1'), 'f').toString('latin1')).toBe(content);
+  it('keeps DER, and accepts comments in any encoding', () => {
+    const der = Buffer.from('\x30\x03\xef\xbb\xbf\r', 'latin1');
+    expect(pemOf(der)).toEqual(der);
+    expect(String(pemOf(Buffer.from(`friendlyName: M\xfcller\n${pem}`, 'latin1')))).toContain(pem);
   });
 
-  it('names UTF-16 without a byte order mark', () => {
-    expect(() => normalizePem(Buffer.from(pem, 'utf16le'), 'ca.crt')).toThrow(/ca.crt.*UTF-16/);
+  it('converts CR line ends', () => {
+    expect(String(pemOf(Buffer.from(pem.replaceAll('\n', ''))))).toBe(pem.replaceAll('\r', ''));
   });
 });
 
-it('converts the CR line ends of a PEM file', () => {
-  const pem = '-----BEGIN X-----\nYQ==\n-----END X-----\n';
-  expect(normalizePem(Buffer.from(pem.replaceAll('\n', '\r')), 'a').toString()).toBe(pem);
+it('rejects a password with an invalid byte, without showing it', () => {
+  expect(secretOf(Buffer.from('\uFEFFsüß', 'utf16le'), 'the password')).toBe('süß');
+  expect(() => secretOf(Buffer.from('süß', 'latin1'), 'the password')).toThrow(
+    /^the password is not valid UTF-8, and may be Windows-1252/,
+  );
 });

@@ -1,9 +1,10 @@
 // Reads all user-supplied files. It reads up to a limit instead of trusting the file size, so pipes
 // work and /dev/zero does not exhaust memory.
 import { closeSync, createReadStream, readSync } from 'node:fs';
-import { decodeText, hasUtf16Mark, withLineFeeds } from '../base/text-decoding.ts';
+import { misreadIn } from '../base/misread.ts';
 import { codeOf } from '../base/thrown.ts';
 import { openToReadSync } from './open-file.ts';
+import { decodeText } from './user-text.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -18,7 +19,6 @@ const LIMIT_BYTES = {
   key: MIB,
   password: 64 * KIB,
   token: MIB,
-  command: 256 * MIB,
   value: 1024 * MIB,
 } as const;
 
@@ -32,36 +32,39 @@ class UserFileError extends Error {
   override name = 'UserFileError';
 }
 
-/** @throws Error that names the file: it is missing, too large, or not text (see `decodeText`) */
+/**
+ * Check what is parsed from the text with `misreadIn`.
+ * @throws Error that names the file, if it is missing or too large
+ */
 export async function readTextFile(path: string, kind: FileKind): Promise<string> {
-  return decodeText(await readBinaryFile(path, kind), path);
+  return decodeText(await readBinaryFile(path, kind));
 }
 
 export function readTextFileSync(path: string, kind: FileKind): string {
-  return decodeText(readBinaryFileSync(path, kind), path);
+  return decodeText(readBinaryFileSync(path, kind));
 }
 
-/** Reads certificates, keys or revocation lists; see `normalizePem`. */
+/** @throws Error if a byte is invalid, because different passwords would then be equal */
+export function secretOf(bytes: Uint8Array, name: string): string {
+  const text = decodeText(bytes);
+  const problem = misreadIn(text, name);
+  if (problem !== undefined) throw new UserFileError(problem);
+  return text;
+}
+
+/** Reads certificates, keys or revocation lists. */
 export async function readPemFile(path: string, kind: FileKind): Promise<Buffer> {
-  return normalizePem(await readBinaryFile(path, kind), path);
+  return pemOf(await readBinaryFile(path, kind));
 }
 
 export function readPemFileSync(path: string, kind: FileKind): Buffer {
-  return normalizePem(readBinaryFileSync(path, kind), path);
+  return pemOf(readBinaryFileSync(path, kind));
 }
 
-/**
- * Converts PEM to UTF-8 without byte order marks, which concatenated files also have in the middle.
- * Text outside the PEM blocks may be in any encoding, as in etcd. Content without a PEM block, such
- * as DER, is returned unchanged.
- */
-export function normalizePem(content: Uint8Array, name: string): Buffer {
-  const bytes = Buffer.from(content);
-  const isUtf16 = hasUtf16Mark(bytes) || bytes.includes('-----BEGIN', 0, 'utf16le');
-  const pem = isUtf16 ? Buffer.from(decodeText(bytes, name)) : bytes;
-  if (!pem.includes('-----BEGIN')) return pem;
-  const text = pem.toString('latin1').replaceAll('\xef\xbb\xbf', '');
-  return Buffer.from(withLineFeeds(text), 'latin1');
+/** Concatenated files have byte order marks in the middle. DER is returned unchanged. */
+export function pemOf(content: Uint8Array): Buffer {
+  const text = decodeText(content).replaceAll('\uFEFF', '');
+  return text.includes('-----BEGIN') ? Buffer.from(text) : Buffer.from(content);
 }
 
 /** For files that may hold either text or raw bytes. */
@@ -117,7 +120,7 @@ function readDescriptor(file: number, path: string, kind: FileKind): Buffer {
 }
 
 /** @throws Error when `sizeBytes` is over the limit for this kind of file */
-export function checkSize(sizeBytes: number, name: string, kind: FileKind): void {
+function checkSize(sizeBytes: number, name: string, kind: FileKind): void {
   const limitBytes = LIMIT_BYTES[kind];
   if (sizeBytes <= limitBytes) return;
   const limit = limitBytes < MIB ? `${limitBytes / KIB} KiB` : `${limitBytes / MIB} MiB`;

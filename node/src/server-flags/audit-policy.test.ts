@@ -54,13 +54,7 @@ test.each(['', '\n', '# no rules yet\n', '---\n'])('the policy %j is reported as
   expect(() => parseAuditPolicy(text, 'p.yaml')).toThrow(/^p\.yaml:1: is empty; add a rule/);
 });
 
-test('a policy can have CR line ends', () => {
-  const text = '# all\rrules:\r  - level: metadata\r';
-  expect(parseAuditPolicy(text, 'p.yaml')).toEqual({ rules: [{ level: 'metadata' }] });
-});
-
-test('a no-break space in a policy is reported as the cause', () => {
-  expect(() => parseAuditPolicy('rules:\n  - level:\u00a0none\n', 'p.yaml')).toThrow(
-    /^p\.yaml:2:11: has a no-break space/,
-  );
+test('a prefix with an invalid byte is rejected, because it would match no key', () => {
+  const text = 'rules:\n  - level: none\n    prefixes: [/M\ufffdller/]\n';
+  expect(() => parseAuditPolicy(text, 'p.yaml')).toThrow('p.yaml: rules.0.prefixes.0 is not valid');
 });

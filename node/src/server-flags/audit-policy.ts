@@ -4,8 +4,7 @@
 import { isNode, LineCounter, parseDocument, type Document } from 'yaml';
 import { z } from 'zod';
 import { nearest } from '../base/nearest.ts';
-import { withLineFeeds } from '../base/text-decoding.ts';
-import { blamingSpaces } from './yaml-text.ts';
+import { misreadIn } from '../base/misread.ts';
 
 export const AUDIT_LEVELS = ['none', 'metadata', 'request', 'response'] as const;
 export type AuditLevel = (typeof AUDIT_LEVELS)[number];
@@ -123,12 +122,6 @@ function unknownKey(known: string) {
 
 /** @throws Error with the file, line and fix for each problem */
 export function parseAuditPolicy(content: string, path: string): AuditPolicy {
-  return blamingSpaces({ text: content, path }, Error, () =>
-    policyOf(withLineFeeds(content), path),
-  );
-}
-
-function policyOf(content: string, path: string): AuditPolicy {
   const lines = new LineCounter();
   const document = parseDocument(content, { lineCounter: lines, prettyErrors: false });
   if (document.errors.length > 0) {
@@ -141,6 +134,8 @@ function policyOf(content: string, path: string): AuditPolicy {
   const value = valueOf(document, path);
   if (value === null)
     throw new Error(`${path}:1: is empty; add a rule, such as: rules: [{ level: metadata }]`);
+  const misread = misreadIn(value);
+  if (misread !== undefined) throw new Error(`${path}: ${misread}`);
   const checked = auditPolicy.safeParse(value);
   if (checked.success) return checked.data;
   const problems = checked.error.issues.flatMap((issue) => {

@@ -214,9 +214,10 @@ describe('encodings', () => {
     expect(read(Buffer.from('\uFEFFname: Müller\r\n', encoding)).config.name).toBe('Müller');
   });
 
-  test('names the file, the line and the likely encoding of invalid bytes', () => {
+  test('ignores invalid bytes in a comment, and names the key of a value that has one', () => {
+    expect(read(Buffer.from('# Müller\nname: a\n', 'latin1')).config.name).toBe('a');
     expect(() => read(Buffer.from('#\nname: Müller\n', 'latin1'))).toThrow(
-      /etcd\.conf\.yml: line 2 .*Windows-1252/,
+      /etcd\.conf\.yml: name .*Windows-1252/,
     );
   });
 });
@@ -225,17 +226,10 @@ test('a file can have CR line ends, as in etcd', () => {
   expect(read('# the first\rname: m1\rdata-dir: /d\r').config.name).toBe('m1');
 });
 
-test.each(['name:\u00a0m1\n', 'name:\u00a0m1\ndata-dir: /d\n', 'name\u00a0: m1\n'])(
+test.each(['name:\u00a0m1\n', 'client-transport-security:\n\u00a0\u00a0cert-file: a.crt\n'])(
   'a no-break space in %j is reported as the cause',
-  (text) => {
-    expect(() => read(text)).toThrow(/conf\.yml:1:\d: has a no-break space/);
-  },
+  (text) => expect(() => read(text)).toThrow(/conf\.yml: .* has a no-break space/),
 );
-
-test('a key that is ignored because of no-break spaces is reported with the cause', () => {
-  const { ignored } = read('client-transport-security:\n\u00a0\u00a0cert-file: a.crt\n');
-  expect(ignored).toEqual([expect.stringMatching(/cert-file, which has a no-break space/)]);
-});
 
 test("Binnacle's own flags and variables override the file, and etcd's are reported", () => {
   const path = join(directory, 'migrated.yml');

@@ -2,9 +2,8 @@
 // still contain obsolete ones, so these are only logged. A key that is one typo away from a real
 // one is an error, because the intended setting would be ignored silently. So is a key
 // with which etcd and Binnacle would admit different clients or peers.
-import { isOneEditAway, messageOf, nameOfUnusualSpace, withLineFeeds } from '../base/index.ts';
+import { isOneEditAway, messageOf, misreadIn } from '../base/index.ts';
 import { readTextFileSync } from '../platform/user-files.ts';
-import { blamingSpaces } from './yaml-text.ts';
 import { FLAG_BY_KEY, isUnsupportedRestriction, SECTIONS, tlsKeyOf } from './config-file-keys.ts';
 import { booleanOf } from './flag-reader.ts';
 import { FLAG_BY_NAME, type FlagSpec } from './flag-specs.ts';
@@ -52,17 +51,14 @@ export function flagsFromFile(
         if (value !== null) read(`${key}.`, mappingOf(`${path}: ${key}`, value));
       } else {
         rejectMisspelled(path, section, name);
-        const space = nameOfUnusualSpace(name);
-        onIgnoredKey?.(`${section}${name}${space === undefined ? '' : `, which has ${space}`}`);
+        onIgnoredKey?.(`${section}${name}`);
       }
     }
   };
-  const text = readConfigFile(path);
-  blamingSpaces(
-    { text, path },
-    (message) => new ConfigError(message),
-    () => read('', mappingOf(path, parseConfigFile(text, path) ?? {})),
-  );
+  const content = parseConfigFile(readConfigFile(path), path) ?? {};
+  const misread = misreadIn(content);
+  if (misread !== undefined) throw new ConfigError(`${path}: ${misread}`);
+  read('', mappingOf(path, content));
   for (const one of misplaced) rejectIfEffective(path, one, values);
   if (values.size === 0) onEmptyFile?.(path);
   // Unlike the command line, a file may set listen-client-urls without this key.
@@ -96,7 +92,7 @@ function rejectIfEffective(
 
 function readConfigFile(path: string): string {
   try {
-    return withLineFeeds(readTextFileSync(path, 'configuration'));
+    return readTextFileSync(path, 'configuration');
   } catch (error) {
     throw new ConfigError(`cannot read the configuration file: ${messageOf(error)}`);
   }

@@ -37,9 +37,9 @@ test('a URL gets the scheme that is advertised, and keeps the rest', () => {
   expect(withScheme('unixs://a:1', 'http')).toBe('unix://a:1');
 });
 
-test.each([
-  [' \n', 'the TLS policy is empty'],
-  ['{"accept":\u00a0"both"}', 'is not valid JSON: it has a no-break space (U+00A0)'],
-])('the error for %j names the cause', (text, problem) => {
-  expect(() => parseTlsPolicy(text)).toThrow(problem);
-});
+test.each([[' \n', 'the TLS policy is empty']])(
+  'the error for %j names the cause',
+  (text, problem) => {
+    expect(() => parseTlsPolicy(text)).toThrow(problem);
+  },
+);

@@ -2,7 +2,6 @@
 // job writes it, and members reload it at run time.
 import { join } from 'node:path';
 import { codeOf, messageOf } from '../base/index.ts';
-import { unusualSpaceInJson } from '../base/text-decoding.ts';
 import { readTextFileSync } from '../platform/user-files.ts';
 
 /**
@@ -62,9 +61,7 @@ export function parseTlsPolicy(text: string): TlsPolicy {
   try {
     parsed = JSON.parse(text);
   } catch (error) {
-    const space = unusualSpaceInJson(text);
-    const reason = space === undefined ? messageOf(error) : `it has ${space}`;
-    throw new Error(`the TLS policy is not valid JSON: ${reason}`, { cause: error });
+    throw new Error(`the TLS policy is not valid JSON: ${messageOf(error)}`, { cause: error });
   }
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new Error(`the TLS policy must be ${EXAMPLE}`);

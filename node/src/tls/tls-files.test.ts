@@ -7,7 +7,7 @@ import * as tls from 'node:tls';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { LogFields } from '../base/logger.ts';
 import { SILENT_LOGGER } from '../base/logger.ts';
-import '../platform/x509/reflect-metadata.ts';
+import 'reflect-metadata';
 import { X509CertificateGenerator } from '@peculiar/x509';
 import { ensureSelfSigned } from '../pki/self-signed.ts';
 import { eventually } from '../platform/testing/waiting.ts';

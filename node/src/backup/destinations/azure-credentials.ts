@@ -3,7 +3,7 @@
 import { parseEnv } from 'node:util';
 import type { TokenCredential } from '@azure/identity';
 import { StorageSharedKeyCredential } from '@azure/storage-blob';
-import { messageOf } from '../../base/index.ts';
+import { messageOf, misreadIn } from '../../base/index.ts';
 import { readTextFile } from '../../platform/user-files.ts';
 import { IdentityError } from './cloud-service.ts';
 import { AZURE_CREDENTIALS_FILE } from './credential-variables.ts';
@@ -40,7 +40,10 @@ async function readVariables(): Promise<Variables> {
   const path = process.env[AZURE_CREDENTIALS_FILE];
   if (!path) return process.env;
   try {
-    return { ...parseEnv(await readTextFile(path, 'configuration')), ...process.env };
+    const variables = parseEnv(await readTextFile(path, 'configuration'));
+    const problem = misreadIn(variables);
+    if (problem !== undefined) throw new Error(problem);
+    return { ...variables, ...process.env };
   } catch (error) {
     throw new IdentityError('the credentials file is unusable', messageOf(error));
   }

@@ -9,7 +9,7 @@ import { CHANGE_FORMATS, changeCommand, makeChange } from './auth-changes.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { showRole } from './role.ts';
 import { unaryCall } from './session.ts';
-import { readInputText } from './standard-input.ts';
+import { readInputPassword } from './standard-input.ts';
 import { splitOnce } from '../../base/text.ts';
 
 const LIST_FORMATS = ['json', 'protobuf'] as const;
@@ -113,7 +113,7 @@ const newPassword = (name: string, flags: Flags): Promise<string> =>
 
 /** The first word on standard input. */
 async function pipedPassword(): Promise<string> {
-  const text = await readInputText('password');
+  const text = await readInputPassword();
   return text.trimStart().split(/\s/, 1)[0] ?? '';
 }
 

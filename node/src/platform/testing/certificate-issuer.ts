@@ -1,6 +1,6 @@
 // Issues test certificates with arbitrary properties, including invalid ones.
 import { KeyObject, randomBytes, webcrypto } from 'node:crypto';
-import '../x509/reflect-metadata.ts';
+import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 
 const DAY_MS = 86_400_000;

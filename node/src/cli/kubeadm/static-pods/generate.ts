@@ -2,7 +2,6 @@
 import { mkdirSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { LineCounter, parseDocument, stringify } from 'yaml';
-import { withLineFeeds } from '../../../base/text-decoding.ts';
 import { BACKUP_POD } from '../../../kubeadm/backup-settings.ts';
 import { UsageError } from '../../../terminal/errors.ts';
 import type { Flags } from '../../../terminal/flags.ts';
@@ -30,7 +29,7 @@ export function manifestOf(
 ): string {
   const config = parseClusterConfig(text, path);
   const lineCounter = new LineCounter();
-  const document = parseDocument(withLineFeeds(text), { lineCounter });
+  const document = parseDocument(text, { lineCounter });
   const problems = staticPodProblems(config).map(
     ([key, message]) =>
       `${path}${positionOf(document, lineCounter, key.split('.'))}: ${key}: ${message}`,
