@@ -3,20 +3,15 @@
 import { inspect } from 'node:util';
 
 type Test = (value: unknown) => boolean;
-/** A value that `isTolerated` has one plausible meaning, so it only causes a warning. */
-type Rule = readonly [expected: string, isValid: Test, isTolerated?: Test];
+type Rule = readonly [expected: string, isValid: Test];
 
 const fieldOf = (value: unknown, name: string): unknown => Reflect.get(Object(value), name);
 const isText: Test = (value) => typeof value === 'string';
 const isNumber: Test = (value) => typeof value === 'number' && !Number.isNaN(value);
-const isNumeric: Test = (value) => ['number', 'string', 'boolean'].includes(typeof value);
+const isPrintable: Test = (value) => ['number', 'string', 'boolean'].includes(typeof value);
 const isEndpoint: Test = (value) => isText(value) || value instanceof URL;
-const isFinite64: Test = (value) => typeof value !== 'bigint' && Math.abs(Number(value)) <= 2 ** 63;
-/** `isTemporary && lease` is false without a lease. */
-const isId: Test = (value) =>
-  value === false ||
-  typeof value === 'bigint' ||
-  (typeof value === 'string' && /^(-?\d*|0x[\da-f]+)$/i.test(value));
+const isFinite64: Test = (value) => typeof value === 'number' && Math.abs(value) <= 2 ** 63;
+const isId: Test = (value) => typeof value === 'bigint';
 const has =
   (name: string, type = 'function'): Test =>
   (value) =>
@@ -42,35 +37,25 @@ const RULES = new Map(
     [`revision startRevision createRevision modRevision version limit pageSize ttl ttlSeconds
       minModRevision maxModRevision minCreateRevision maxCreateRevision`]: [
       'a finite number',
-      (value) => isNumeric(value) && isFinite64(value),
-      // A date would count as its milliseconds, and an empty list as 0.
-      (value) =>
-        typeof value === 'object' && isFinite64(value) && /^(null$|-?\d)/.test(String(value)),
+      isFinite64,
     ],
     [`timeoutMs keepAliveTimeMs keepAliveTimeoutMs syncIntervalMs connectTimeoutMs
-      maxReconnectDelayMs`]: ['a number', isNumber, (value) => typeof value !== 'bigint'],
-    maxBufferedEvents: ['a number', isNumber, () => true],
+      maxReconnectDelayMs maxBufferedEvents`]: ['a number', isNumber],
     [`prefix fromKey serializable keysOnly countOnly prevKv ignoreValue ignoreLease physical keys
       noPut noDelete progressNotify fragment skipHashCheck`]: [
       'a boolean',
       (value) => typeof value === 'boolean',
-      // 'false', a promise that was not awaited, and the -1 of indexOf would count as true.
-      (value) => !value || (['number', 'bigint'].includes(typeof value) && Number(value) > 0),
     ],
     'id memberId targetId': ['a bigint', isId],
     lease: ['a lease, or its ID as a bigint', (value) => isId(value) || isId(fieldOf(value, 'id'))],
     sort: [
       "like { by: 'key' }, or by version, create, mod or value",
-      (value) => !value || isSortTarget(fieldOf(value, 'by')),
+      (value) => isSortTarget(fieldOf(value, 'by')),
     ],
     relation: oneOf('=', '!=', '<', '>'),
     access: oneOf('read', 'write', 'readwrite'),
     signal: ['an AbortSignal', has('addEventListener')],
-    listener: [
-      'an object with the method events',
-      has('events'),
-      (value) => has('progress')(value) || has('end')(value),
-    ],
+    listener: ['an object with the method events', has('events')],
     conditions: ['built with compare', listOf(has('result', 'number'))],
     ops: ['built with op', listOf(has('request', 'object'))],
     txn: ['the result of client.txn()', has('request')],
@@ -82,15 +67,6 @@ const RULES = new Map(
 
 const CALL_OPTIONS = ['timeoutMs', 'signal', 'endpoint'];
 const INTERNAL_OPTIONS = ['retry', 'attempts'];
-const MAX_WARNINGS = 100;
-const warned = new Set<string>();
-
-/** Prints each message once. */
-export function warn(message: string): void {
-  if (warned.has(message) || warned.size >= MAX_WARNINGS) return;
-  warned.add(message);
-  process.emitWarning(message, 'BinnacleWarning');
-}
 
 export const unknownOption = (name: string): TypeError =>
   new TypeError(`${JSON.stringify(name)} is not an option of this method; correct or remove it`);
@@ -102,10 +78,9 @@ function checkValue(name: string, value: unknown): void {
     throw new TypeError(
       `${name}: keys and values must be ${rule[0]}, not ${typeof value}: see json()`,
     );
-  const isShown = (isNumeric(value) && name !== 'password') || value === null;
+  const isShown = (isPrintable(value) && name !== 'password') || value === null;
   const message = `${name} is ${isShown ? inspect(value, { maxStringLength: 40 }) : `of type ${typeof value}`}, but must be ${rule[0]}`;
-  if (rule[2]?.(value) === true) warn(message);
-  else throw new TypeError(message);
+  throw new TypeError(message);
 }
 
 /** @throws TypeError that names the argument */
@@ -131,8 +106,7 @@ export function checkRequestOptions(options: object | null, known: readonly stri
 }
 
 function checkKnown(options: object | null, known: readonly string[] | undefined, isCall: boolean) {
-  // `keys.map(client.get, client)` passes an index, and `isTemporary && { lease }` can be false.
-  if (typeof options === 'number' || (options !== null && !options)) return;
+  if (options === undefined) return;
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw new TypeError('options must be an object');
   for (const name in options) {

@@ -169,9 +169,9 @@ export class LeaseClient {
     options: CallOptions & { readonly id?: bigint },
   ): Promise<Confirmed> {
     checkOptions(options);
-    check({ ttlSeconds, ...(!Number.isInteger(options.id ?? 0) && { id: options.id }) });
+    check({ ttlSeconds, id: options.id ?? 0n });
     const chosen = (options.id ?? 0n) !== 0n;
-    const id = chosen ? BigInt(options.id!) : randomId();
+    const id = chosen ? options.id! : randomId();
     const request = { ttl: ttlSeconds, id };
     const attempts = newAttempts();
     const retry = chosen ? 'once' : 'repeatable';

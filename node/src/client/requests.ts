@@ -14,7 +14,7 @@ export type LeaseRef = bigint | { readonly id: bigint };
 
 export function leaseIdOf(lease: LeaseRef): bigint {
   check({ lease });
-  return BigInt(typeof lease === 'object' ? lease.id : lease);
+  return typeof lease === 'object' ? lease.id : lease;
 }
 
 export interface GetOptions {

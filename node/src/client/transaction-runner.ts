@@ -34,12 +34,6 @@ interface Deps {
   readonly prefix: Uint8Array;
 }
 
-/** The keys that a run has both read and written. */
-function updatedKeys({ readKeys, writtenKeys }: Transaction): string[] {
-  const read = new Set(readKeys);
-  return writtenKeys.filter((key) => read.has(key));
-}
-
 export class TransactionRunner {
   readonly #deps: Deps;
   readonly #options: CallOptions;
@@ -91,7 +85,7 @@ export class TransactionRunner {
       if (!hasQueued) {
         hasQueued = true;
         // The calls that were ahead have most likely changed what this run has read.
-        if (await this.#takeTurns(updatedKeys(tx))) continue;
+        if (await this.#takeTurns(tx.updatedKeys)) continue;
       }
 
       // A conflict that returns the new values saves a round trip. So a call that has lost is
@@ -101,7 +95,7 @@ export class TransactionRunner {
       this.#conflicts++;
       const backsOff = this.#conflicts === CONFLICTS_BEFORE_PAUSE;
       if (backsOff) await pause(Math.random() * LONGEST_PAUSE_MS, this.#ended.signal);
-      const hasWaited = await this.#takeTurns(updatedKeys(tx));
+      const hasWaited = await this.#takeTurns(tx.updatedKeys);
       if (!hasWaited && !backsOff) snapshot = conflict.snapshot;
     }
   }

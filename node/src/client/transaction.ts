@@ -41,8 +41,6 @@ function rejectOptions(method: string, options: unknown): void {
       );
 }
 
-type Work<T> = (tx: Transaction) => T | Promise<T>;
-
 interface Write {
   readonly value: Uint8Array | undefined;
   readonly op: Op<unknown>;
@@ -76,28 +74,14 @@ export class Transaction {
     this.#revision = snapshot && Promise.resolve(snapshot.revision);
   }
 
-  /** @internal The released name of `Client.transaction`. */
-  static run<T>(
-    client: { transaction(work: Work<T>, options: CallOptions): Promise<T> },
-    work: Work<T>,
-    options: CallOptions & { timeoutMs: number },
-  ): Promise<T> {
-    return client.transaction(work, options);
-  }
-
   /** @internal Whether a read failed because its revision was compacted. */
   get isCompacted(): boolean {
     return this.#isCompacted;
   }
 
-  /** @internal */
-  get readKeys(): string[] {
-    return [...this.#reads.keys()];
-  }
-
-  /** @internal */
-  get writtenKeys(): string[] {
-    return [...this.#writes.keys()];
+  /** @internal The keys that the run has both read and written. */
+  get updatedKeys(): string[] {
+    return [...this.#writes.keys()].filter((id) => this.#reads.has(id));
   }
 
   /** Returns the value, or undefined if the key does not exist. */
@@ -207,7 +191,7 @@ export class Transaction {
    */
   async commit(readsOnConflict: boolean): Promise<{ snapshot?: Snapshot } | undefined> {
     if (this.#writes.size + this.#required.length === 0) return undefined;
-    const ids = readsOnConflict ? this.readKeys : [];
+    const ids = readsOnConflict ? [...this.#reads.keys()] : [];
     const rereads = ids.map((id) => op.get(keyOf(id)));
     const required = this.#client.txn().if(...this.#required);
     // The recheck is omitted without conditions, so that 128 reads stay within the limit of

@@ -8,6 +8,7 @@ import {
 import { GrpcStatus } from '../base/errors.ts';
 import { isNotConnected } from '../base/resend.ts';
 import { decode, encode, type Codec, type Method } from '../wire/codec.ts';
+import { MaintenanceService } from '../wire/gen/rpc.ts';
 import { check, checkOptions } from './arguments.ts';
 import { EndpointPool, type Endpoint } from './endpoints.ts';
 import { statusOf, toClientError } from './errors.ts';
@@ -74,7 +75,8 @@ export class Transport implements Caller {
     options: UnaryOptions,
   ): Promise<Res> {
     checkOptions(options);
-    check(request as object); // a message, whose fields are named like the arguments
+    // A message's fields are named like the arguments, but a downgrade's `version` is not a key's.
+    if (!Object.is(method, MaintenanceService.downgrade)) check(request as object);
     return this.#attempts(method, request, this.#deadline(options), options, true);
   }
 

@@ -20,7 +20,6 @@ beforeAll(async () => {
 afterAll(() => (client.close(), cluster.stop()));
 
 test('an odd argument works or is named, and harms no other call', async () => {
-  using _ = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   const session = await client.session();
   const listener = { events: vi.fn(), resumed: vi.fn(), end: vi.fn() };
   await client.watch('bystander', {}, listener).created;
@@ -46,18 +45,13 @@ test('an odd argument works or is named, and harms no other call', async () => {
   ]);
 });
 
-test('a value with one plausible meaning works, with one warning', async () => {
-  vi.resetModules();
-  const fresh = await import('../../../node/src/client/index.ts');
-  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  using other = new fresh.Client({ endpoints: cluster.endpoints, tls: cluster.clientTls! });
-  for (const options of [{ prefix: 1 }, { prefix: 1, limit: '5' }])
-    await other.range('a', options as never);
-  expect((await other.leases.grant(60.5)).ttl).toBe(60);
-  expect(warn.mock.calls).toEqual([['prefix is 1, but must be a boolean', 'BinnacleWarning']]);
+test('a value of another type is rejected, not converted', async () => {
+  for (const options of [{ prefix: 1 }, { limit: '5' }, { timeoutMs: '5' }])
+    await expect(client.range('a', options as never)).rejects.toThrow(TypeError);
+  await expect(client.put('a', '', { lease: false as never })).rejects.toThrow('lease is false');
 });
 
-test('a missing key compares as 0, false is no lease, and a URL is an endpoint', async () => {
+test('a missing key compares as 0, and a URL is an endpoint', async () => {
   const endpoints = cluster.endpoints.map((url) => new URL(url)) as never;
   using other = new Client({ endpoints, tls: cluster.clientTls! });
   const kv = await other.get('missing');
@@ -65,7 +59,7 @@ test('a missing key compares as 0, false is no lease, and a URL is an endpoint',
     .txn()
     .if(api.compare.modRevision('missing', '=', kv?.modRevision))
     .if(api.compare.lease('missing', '=', kv?.lease))
-    .thenDo(api.op.put('missing', '', { lease: false as never }))
+    .thenDo(api.op.put('missing', ''))
     .commit();
   expect([succeeded, (await other.get('missing'))?.lease]).toEqual([true, 0n]);
   using watch = other.watch('missing', { timeoutMs: 0 });

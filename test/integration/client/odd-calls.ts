@@ -5,8 +5,7 @@ import { z } from 'zod';
 import type * as current from '../../../node/src/client/index.ts';
 import type { Client, Session } from '../../../node/src/client/index.ts';
 
-/** The exports of this client, or of a release's. */
-export type Api = typeof current;
+type Api = typeof current;
 
 const ODD: readonly unknown[] = [
   undefined,
@@ -44,7 +43,7 @@ const VALID: Record<string, unknown> = {
   listener: { events() {} },
 };
 
-export interface OddCall {
+interface OddCall {
   /** Such as `client.put lease=false`. */
   readonly title: string;
   /** The odd parameter or option. */
@@ -74,7 +73,7 @@ export function* oddCalls(api: Api, session: Session, more: unknown[] = []): Gen
   }
 }
 
-export const titleOf = (odd: unknown): string => (odd instanceof URL ? 'URL' : inspect(odd));
+const titleOf = (odd: unknown): string => (odd instanceof URL ? 'URL' : inspect(odd));
 
 function placesIn(parameters: readonly string[]) {
   return parameters.flatMap((parameter, index) => {

@@ -2,9 +2,9 @@
 // Other sessions join it early, so that their audits share requests although their renewals are
 // spread over time. Either way, a session is audited at least three times per TTL.
 import { MAX_TIMER_MS, onAbort } from '../abort.ts';
-import { warn } from '../arguments.ts';
 import type { KvClient } from '../kv.ts';
 import type { Lease } from '../lease.ts';
+import { warn } from './warn.ts';
 import { AuditReader, type KeyCheck } from './audit-reads.ts';
 
 /** What a round needs from a session. */

@@ -29,11 +29,6 @@ export class Session implements AsyncDisposable {
     this.queues = new WaitQueues(client, lease);
   }
 
-  /** @internal The released name of `queues`. */
-  get places(): WaitQueues {
-    return this.queues;
-  }
-
   static async open(client: Client, options: SessionOptions = {}): Promise<Session> {
     checkOptions(options, ['ttl']);
     const lease = await client.leases.hold(options.ttl ?? DEFAULT_TTL_SECONDS, options);

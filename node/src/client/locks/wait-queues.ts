@@ -1,7 +1,7 @@
 // The wait queues of locks and elections. Each session has one key per queue, and keys are served
 // in order of creation.
 import { GrpcStatus, isEtcdError } from '../../base/errors.ts';
-import { check, checkOptions, warn } from '../arguments.ts';
+import { check, checkOptions } from '../arguments.ts';
 import { deadlineExceeded, within } from '../abort.ts';
 import { statusOf } from '../errors.ts';
 import type { Bytes } from '../keys.ts';
@@ -13,6 +13,7 @@ import { QueueEntry } from './queue-entry.ts';
 import { backoffMs, mayReopen, pause } from '../retry.ts';
 import { compare, op } from '../txn.ts';
 import type { QueueStore } from './queue-store.ts';
+import { warn } from './warn.ts';
 
 /**
  * A member without a leader holds a put for five seconds plus twice its election timeout, and may
