@@ -141,16 +141,9 @@ export class PeerPort {
     });
   }
 
-  /**
-   * Holds writes on the member for `forMs`. Returns undefined if its version does not support that.
-   */
-  async hold(order: HoldRequest, forMs: number): Promise<Held | undefined> {
-    try {
-      return await this.holding('POST', order, forMs);
-    } catch (error) {
-      if (error instanceof RefusedError && error.status === 404) return undefined;
-      throw error;
-    }
+  /** Holds writes on the member for `forMs`. */
+  hold(order: HoldRequest, forMs: number): Promise<Held> {
+    return this.holding('POST', order, forMs);
   }
 
   /**

@@ -18,19 +18,16 @@ const POLL_INTERVAL_MS = 200;
 
 export class HeldWrites {
   readonly holder: string;
-  /** Members whose version does not support holding writes. */
-  readonly unheld: readonly string[];
   /** A snapshot of a member that has applied this index contains every acknowledged write. */
   readonly appliedIndex: number;
   private readonly order: HoldRequest;
   private readonly held: readonly Participant[];
   private readonly stopped = new AbortController();
 
-  private constructor(order: HoldRequest, responses: readonly HoldResult[], appliedIndex: number) {
+  private constructor(order: HoldRequest, held: readonly Participant[], appliedIndex: number) {
     this.order = order;
     this.holder = order.holder;
-    this.held = responses.flatMap(({ participant, held }) => (held ? [participant] : []));
-    this.unheld = responses.flatMap(({ participant, held }) => (held ? [] : [participant.name]));
+    this.held = held;
     this.appliedIndex = appliedIndex;
     void this.renew();
   }
@@ -44,10 +41,8 @@ export class HeldWrites {
     const order = { generation, clusterId, holder: randomBytes(8).toString('hex') };
     try {
       const responses = await untilSettled(participants, order, access);
-      const indexes = responses.map(({ held, participant }) =>
-        held === undefined ? participant.survey.appliedIndex : held.appliedIndex,
-      );
-      return new HeldWrites(order, responses, Math.max(...indexes));
+      const indexes = responses.map(({ held }) => held.appliedIndex);
+      return new HeldWrites(order, participants, Math.max(...indexes));
     } catch (error) {
       await releaseAll(participants, order);
       throw error;
@@ -82,7 +77,7 @@ export class HeldWrites {
 
 interface HoldResult {
   readonly participant: Participant;
-  readonly held: Held | undefined;
+  readonly held: Held;
 }
 
 async function releaseAll(participants: readonly Participant[], order: HoldRequest): Promise<void> {
@@ -107,15 +102,10 @@ async function untilSettled(
   let responses = await ask(participants.filter((one) => one !== leader));
   if (leader !== undefined) responses.push(...(await ask([leader])));
   for (;;) {
-    const leading = responses.find(({ held }) => held?.leads === true);
-    if (leading?.held?.isSettled === true) return responses;
-    const holding = responses.filter(({ held }) => held !== undefined);
-    if (holding.length === 0) return responses;
-    if (leading === undefined && holding.length < responses.length)
-      await transferLeadership(holding, access).catch(() => {});
+    const leading = responses.find(({ held }) => held.leads);
+    if (leading?.held.isSettled === true) return responses;
     if (performance.now() > deadlineMs) {
-      // Without a leader, nothing is acknowledged. If the leader runs an older version, the safety
-      // backup compares revisions instead.
+      // Without a leader, nothing is acknowledged.
       if (leading === undefined) return responses;
       throw new BackupError(
         'Member',
@@ -138,20 +128,4 @@ async function leaderOf(
   } catch {
     return undefined; // the hold responses identify the leader
   }
-}
-
-/**
- * Transfers leadership away from a member of an older version, which would keep accepting writes.
- */
-async function transferLeadership(
-  holding: readonly HoldResult[],
-  access: ClusterAccess,
-): Promise<void> {
-  const target = holding.find(({ participant }) => !participant.survey.isLearner);
-  if (target === undefined) return;
-  using client = openClient(access);
-  const leader = (await surveyMembers(client)).find(({ role }) => role === 'leader');
-  const id = BigInt(`0x${target.participant.survey.memberId}`);
-  if (leader !== undefined && leader.id !== id)
-    await client.maintenance.moveLeader(id, { endpoint: leader.endpoint });
 }

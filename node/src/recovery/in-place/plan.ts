@@ -5,7 +5,7 @@ import { BackupError } from '../../backup/errors.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 import { isOwnedBy } from '../../backup/owner.ts';
 import { isEtcdError } from '../../client/index.ts';
-import { PeerPort, type Survey } from '../peer-port.ts';
+import { PeerPort, RefusedError, type Survey } from '../peer-port.ts';
 import { surveyMembers } from '../../backup/source.ts';
 
 export interface Participant {
@@ -120,14 +120,22 @@ async function membersAndContent(access: ClusterAccess) {
   const known = members.map(({ id, name, peerUrls }) => ({
     name: name || formatId(id),
     peerUrls,
+    servesClients: responding.some((one) => one.id === id),
   }));
   known.sort((a, b) => (a.name < b.name ? -1 : 1));
   return { members: known, now: { revision, keys } };
 }
 
-/** Returns the participant, or the reason it is unavailable. */
+/**
+ * Returns the participant, or the reason it is unavailable.
+ * @throws BackupError Refused for etcd, which must not count as absent: it would keep accepting writes
+ */
 async function surveyOf(
-  { name, peerUrls }: Pick<Participant, 'name' | 'peerUrls'>,
+  {
+    name,
+    peerUrls,
+    servesClients,
+  }: Pick<Participant, 'name' | 'peerUrls'> & { servesClients: boolean },
   access: ClusterAccess,
 ): Promise<Participant | string> {
   let reason = 'it has no peer URL';
@@ -136,6 +144,11 @@ async function surveyOf(
     try {
       return { name, peerUrls, port, survey: await port.survey() };
     } catch (error) {
+      if (servesClients && error instanceof RefusedError && error.status === 404)
+        throw new BackupError(
+          'Refused',
+          `cannot restore in place: ${name} runs etcd, which cannot pause writes or switch to restored data. Finish the migration, or remove that member`,
+        );
       reason = messageOf(error);
     }
   }

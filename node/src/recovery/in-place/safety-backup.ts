@@ -14,8 +14,6 @@ import type { BackupSettings } from '../../backup/settings.ts';
 export const SAFETY_REASON = 'before-restore';
 /** Limits how long client writes are held. */
 const LONGEST_SAVE_MS = 10 * 60_000;
-/** If some members cannot hold writes, each backup may be out of date by the time it completes. */
-const MAX_ATTEMPTS = 3;
 
 export interface SafetySpace {
   /** For the plan. */
@@ -50,34 +48,22 @@ export async function saveForSafety(
   await destination.prepare();
   await options.space?.reserve();
   const held = await HeldWrites.begin(plan, access);
-  note(
-    held.unheld.length === 0
-      ? 'writes are paused; reads continue'
-      : `cannot pause writes on members that run an older version: ${held.unheld.join(', ')}`,
-  );
+  note('writes are paused; reads continue');
   try {
-    for (let attempt = 1; ; attempt++) {
-      const saving = inTime(
-        save(access, destination, {
-          reason: SAFETY_REASON,
-          restore: { clusterId: restoredClusterId, isUndo: plan.backup.reason === SAFETY_REASON },
-          marks: options.space?.marks ?? {},
-          key,
-          settings: options.settings,
-          note,
-          minAppliedIndex: held.appliedIndex,
-        }),
-      );
-      const backup = await unlessAborted(
-        options.space?.explaining(saving) ?? saving,
-        options.signal,
-      );
-      if (held.unheld.length === 0 || (await isNewest(plan, backup))) {
-        note(`the current state is saved in ${backup.name}`);
-        return held;
-      }
-      if (attempt === MAX_ATTEMPTS) throw stillWritten(held.unheld);
-    }
+    const saving = inTime(
+      save(access, destination, {
+        reason: SAFETY_REASON,
+        restore: { clusterId: restoredClusterId, isUndo: plan.backup.reason === SAFETY_REASON },
+        marks: options.space?.marks ?? {},
+        key,
+        settings: options.settings,
+        note,
+        minAppliedIndex: held.appliedIndex,
+      }),
+    );
+    const backup = await unlessAborted(options.space?.explaining(saving) ?? saving, options.signal);
+    note(`the current state is saved in ${backup.name}`);
+    return held;
   } catch (error) {
     await held.end();
     if (!isBackupError(error, 'Source')) throw error;
@@ -96,18 +82,6 @@ export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefin
     signal?.throwIfAborted();
     signal?.addEventListener('abort', () => reject(signal.reason));
   });
-}
-
-async function isNewest({ participants }: RestorePlan, { content }: Manifest): Promise<boolean> {
-  const surveys = await Promise.all(participants.map(({ port }) => port.survey()));
-  return surveys.every(({ revision }) => revision <= content.revision);
-}
-
-function stillWritten(names: readonly string[]): BackupError {
-  return new BackupError(
-    'Refused',
-    `clients are still writing, and their writes would be lost because members that run an older version cannot pause them: ${names.join(', ')}. Finish the upgrade or stop the writers, then run the restore again`,
-  );
 }
 
 async function inTime(saving: Promise<Manifest>): Promise<Manifest> {

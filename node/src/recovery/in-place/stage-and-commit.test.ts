@@ -138,6 +138,15 @@ const restore = (record = recorded, more: Partial<InPlaceOptions> = {}) =>
   });
 const lastAsked = () => peers.map(({ asked }) => asked.at(-1));
 
+test('if a member cannot hold writes, nothing is recorded or committed', async () => {
+  for (const peer of peers) peer.onCommit = (response) => reply(response, 404, { error: 'no' });
+  await expect(restore(recorded, { isSafe: true })).rejects.toThrow(
+    /^nothing has changed: m\d rejected the request/,
+  );
+  expect(peers.flatMap(({ asked }) => asked).filter((one) => one.endsWith('/commit'))).toEqual([]);
+  expect(events).toEqual([]);
+});
+
 test('if one member cannot stage, all drop the staged data and nothing is recorded', async () => {
   peers[1]!.refusesStage = true;
   await expect(restore()).rejects.toThrow(

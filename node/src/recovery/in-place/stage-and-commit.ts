@@ -165,13 +165,8 @@ async function commitAll(
       return messageOf(error);
     }
   };
-  // A leader transfers leadership when it switches. Members that cannot hold writes commit first,
-  // so that none of them becomes leader.
-  const isUnheld = ({ name }: Participant): boolean => held?.unheld.includes(name) === true;
-  const ordered = [...participants.filter(isUnheld), ...participants.filter((p) => !isUnheld(p))];
-  const first = await Promise.all(ordered.filter(isUnheld).map(commit));
-  const outcomes = [...first, ...(await Promise.all(ordered.slice(first.length).map(commit)))];
-  const missing = ordered.filter((_, i) => outcomes[i] !== '');
+  const outcomes = await Promise.all(participants.map(commit));
+  const missing = participants.filter((_, i) => outcomes[i] !== '');
   if (missing.length === 0) return;
   const reason = outcomes.find((outcome) => outcome !== '') ?? '';
   if (2 * missing.length > participants.length) throw await notCommitted(plan, undo, reason);
