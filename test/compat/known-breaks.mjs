@@ -28,6 +28,9 @@ const KNOWN_BREAKS = {
     /^removed: \S+\.tls\.(oldCaIdleMinutes: default 0|rotateInBackground: default false)$/,
     // Members trust only the intermediate CA of a cert-manager issuer.
     /^removed: \S+\.tls\.pinIssuer: default false$/,
+    // Only charts before 0.6 passed the first flag, and the second had no effect.
+    /^removed: --watch-clients of .*reconcile$/,
+    /^removed: --client-threads of /,
   ],
 };
 

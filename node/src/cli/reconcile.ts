@@ -23,7 +23,6 @@ export const RECONCILE = soleCommand({
   flags: [
     boolFlag('once', 'Run once and exit. This is the default.'),
     boolFlag('watch', 'Run as the reconciler until stopped.'),
-    boolFlag('watch-clients', 'Like --watch, but also runs without permission for the Lease.'),
     boolFlag('dry-run', 'Print the next step without performing it.'),
     boolFlag(
       'reissue',
@@ -46,8 +45,7 @@ export const RECONCILE = soleCommand({
     environmentPrefix: 'BINNACLE_',
   },
   run: (_, flags) => {
-    for (const flag of ['watch', 'watch-clients'])
-      if (flags.bool(flag)) rejectFlags(flags, ['once', 'dry-run', 'reissue'], `with --${flag}`);
+    if (flags.bool('watch')) rejectFlags(flags, ['once', 'dry-run', 'reissue'], 'with --watch');
     return run(flags);
   },
 });
@@ -57,7 +55,7 @@ async function run(flags: Flags): Promise<void> {
     process.env['BINNACLE_KIT_FILE'] || DEFAULT_KIT_FILE,
     process.env['POD_NAMESPACE'],
   );
-  const watch = flags.bool('watch') || flags.bool('watch-clients');
+  const watch = flags.bool('watch');
   const stopped = new AbortController();
   // A step can be interrupted at any point. Finishing it only saves the successor a wait for the
   // Lease.
@@ -69,7 +67,6 @@ async function run(flags: Flags): Promise<void> {
   try {
     await reconcile(api, kit, {
       watch,
-      isLeaseOptional: !flags.bool('watch'),
       signal: stopped.signal,
       onStatus: (status) => (jobProbes.isConverged = isConverged(status)),
       gateTimeoutMs: flags.durationMs('gate-timeout'),

@@ -168,9 +168,7 @@ async function runRestore(args: readonly string[], flags: Flags): Promise<void> 
     target,
     isPlanOnly: flags.bool('plan'),
   };
-  const formerName = target.kind === 'new-cluster' ? undefined : target.access.formerName;
-  const operator = terminalOperator(flags, formerName);
-  const outcome = await restore(request, operator);
+  const outcome = await restore(request, terminalOperator(flags));
   printOutcome(outcome);
   // A pod's log can reorder two streams, so this advice uses the same one as the outcome.
   if (outcome.kind === 'in-place' && kit?.secondaryBackup !== undefined)

@@ -100,21 +100,11 @@ export async function restoreOf(
   const planArgs = ['restore', '--plan', ...choice, ...options];
   const log = await runTask(target, { title: 'plan', args: planArgs, isReadOnly: true }, screen);
   const plan = log.split('\n').map(planIn).find(Boolean);
-  const pinned = plan?.selection ?? selectionOfOldImage(log);
+  if (plan === undefined) throw new Problem('The Job printed no valid plan. Nothing was changed.');
   if (isPlanOnly) return 0;
   if (!(await confirmed(screen, isConfirmed, target.name))) return 1;
-  const args = ['restore', '--in-place', `--yes=${target.name}`, ...pinned, ...options];
-  await runTask(target, { title: 'restore', args, knownWarnings: plan?.warnings }, screen);
+  const args = ['restore', '--in-place', `--yes=${target.name}`, ...plan.selection, ...options];
+  await runTask(target, { title: 'restore', args, knownWarnings: plan.warnings }, screen);
   screen.line(`\nNext: ${target.commandLine('status')}`);
   return 0;
-}
-
-/** Images up to version 0.3 print their plan only as text. */
-function selectionOfOldImage(log: string): string[] {
-  const selection = /^ {2}select +(--.*)$/m.exec(log)?.[1];
-  if (selection !== undefined) return selection.trim().split(/ +/);
-  const backup = /^ +backup +([^ ,]+),/m.exec(log)?.[1];
-  if (backup === undefined)
-    throw new Problem('The plan does not name a backup. Nothing was changed.');
-  return [`--name=${backup}`];
 }

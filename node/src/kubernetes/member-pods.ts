@@ -1,6 +1,5 @@
 // Reads the members' pods and claims, and the state of a pod.
 import type { KubernetesApi, ObjectName } from './api.ts';
-import { isKubernetesError } from './errors.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from './resources.ts';
 import type { PersistentVolumeClaim, Pod } from './types.ts';
 import { claimOfPod } from './volume-marks.ts';
@@ -19,39 +18,19 @@ export function podsOf(
   );
 }
 
-/**
- * `forbidden` under the Role of a release before 0.5. After a rollback, the claim may still exist.
- * @throws KubernetesError
- */
-export async function findClaim(
+/** @throws KubernetesError */
+export const findClaim = (
   api: Api,
   { namespace, name }: ObjectName,
-): Promise<PersistentVolumeClaim | 'forbidden' | undefined> {
-  try {
-    return await api.find(PERSISTENT_VOLUME_CLAIMS, { namespace, name: claimOfPod(name) });
-  } catch (error) {
-    if (isKubernetesError(error) && error.status === 403) return 'forbidden';
-    throw error;
-  }
-}
-
-/**
- * For the marks on a pod's claim. A release that cannot read claims does not act on them either.
- */
-export async function readableClaim(
-  api: Api,
-  pod: ObjectName,
-): Promise<PersistentVolumeClaim | undefined> {
-  const claim = await findClaim(api, pod);
-  return claim === 'forbidden' ? undefined : claim;
-}
+): Promise<PersistentVolumeClaim | undefined> =>
+  api.find(PERSISTENT_VOLUME_CLAIMS, { namespace, name: claimOfPod(name) });
 
 /** Pairs the result of `podsOf` with the claims. */
 export const withClaims = (api: Api, set: ObjectName, pods: readonly (Pod | undefined)[]) =>
   Promise.all(
     pods.map(async (pod, ordinal) => {
       const place = { namespace: set.namespace, name: `${set.name}-${ordinal}` };
-      return { pod, claim: await readableClaim(api, place) };
+      return { pod, claim: await findClaim(api, place) };
     }),
   );
 

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { jsonRecordIn } from '../platform/json-record.ts';
 
-/** Set to `json` in the Job. Unlike a flag, an older image ignores it. */
+/** Set to `json` in the Job. */
 export const PLAN_FORMAT_VARIABLE = 'BINNACLE_PLAN_FORMAT';
 
 export interface PlanLine {

@@ -37,7 +37,7 @@ export function strategyOf({ metadata, spec }: StatefulSet): Strategy | 'manual'
 }
 
 /** Whether the partition was lowered by a member or by the reconciler. */
-export function isOwnStep(set: StatefulSet): boolean {
+function isOwnStep(set: StatefulSet): boolean {
   return set.metadata.annotations?.[STEP] === String(strategyOf(set));
 }
 
@@ -49,7 +49,7 @@ export function userPartition(set: StatefulSet): number {
   return Number.isSafeInteger(kept) && kept >= 0 && !isFrozen(set) ? kept : 0;
 }
 
-/** A leader before 0.6 does not know `nextChange`, but it takes this for the user's partition. */
+/** The rollout is paused until the volumes are replaced. */
 export const isFrozen = ({ metadata }: StatefulSet): boolean =>
   metadata.annotations?.[USER_PARTITION] === `${FROZEN_PARTITION}`;
 

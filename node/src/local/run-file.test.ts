@@ -34,8 +34,8 @@ it('does not mistake another directory’s supervisor with the same PID for its 
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-run-file-'));
   const paths = new Paths(directory);
   mkdirSync(paths.root);
-  const name = '/elsewhere/infra/local/main.ts';
-  const other = spawn('sh', ['-c', 'read line', name, '--supervise'], { stdio: 'pipe' });
+  const name = '/elsewhere/cli/main.ts';
+  const other = spawn('sh', ['-c', 'read line', name, 'up', '--supervise'], { stdio: 'pipe' });
   const ranAs = (supervisorPid: number) =>
     runningSupervisor(paths, { supervisorPid, detached: true, startedAt: '', pids: {} });
   try {
@@ -61,7 +61,7 @@ it.skipIf(!isLinux)('finds the supervisor by its lock when the file is lost', as
     console.log('locked'); setInterval(() => {}, 1000);`;
   const supervisor = spawn(
     process.execPath,
-    ['--input-type=module', '-e', code, '/x/local/main.ts', '--supervise'],
+    ['--input-type=module', '-e', code, '/x/cli/main.ts', 'up', '--supervise'],
     { stdio: ['ignore', 'pipe', 'inherit'] },
   );
   try {

@@ -34,9 +34,7 @@ const runSchema = z.object({
 
 /** A supervisor that runs from source, or from the installed package. */
 const UP_COMMAND = String.raw`(?:cli/main\.ts|binnacle(?:\.mjs|\.ts)?) up(?: --supervise|(?! --))`;
-/** A supervisor that version 0.1 detached. */
-const OLD_COMMAND = String.raw`local/main\.ts --supervise`;
-const SUPERVISOR_COMMAND = new RegExp(`(?:^|/)(?:${UP_COMMAND}|${OLD_COMMAND})`);
+const SUPERVISOR_COMMAND = new RegExp(`(?:^|/)${UP_COMMAND}`);
 
 const MEMBER_COMMAND = / --name (m\d) --data-dir (.+) --listen-client-urls .* --data-check=/;
 

@@ -76,7 +76,7 @@ test('invalid cluster state blocks it indefinitely', async () => {
   await expect(look()).rejects.toThrow('version is 2, not 1');
 });
 
-test('a claim that it may not read may be that of the temporary member', async () => {
+test('a claim that it may not read is an error, because it may hold the only data', async () => {
   await new RecordStore(api, { namespace: 'shop', statefulSet: 'b' }).create(record());
   expect((await look()).situation.peers).toEqual([]);
   const find = api.find.bind(api);
@@ -84,7 +84,7 @@ test('a claim that it may not read may be that of the temporary member', async (
     if (of.kind !== 'PersistentVolumeClaim') return find(of, name);
     throw new KubernetesError(403, 'Forbidden', 'denied', 'get');
   });
-  expect((await look()).situation.peers).toEqual([{ name: 'b-9', state: SILENT }]);
+  await expect(look()).rejects.toThrow('denied');
 });
 
 const UNSCHEDULED = { metadata: { creationTimestamp: '2026-01-01T00:00:01Z' } };

@@ -5,7 +5,6 @@ import {
   findClaim,
   isKubernetesError,
   isRetiring,
-  readableClaim,
   storageGenerationOf,
   type KubernetesApi,
   type RecordStore,
@@ -54,7 +53,7 @@ export async function gather(
     const [record, wanted, own, spare] = await Promise.all([
       records.read(),
       wantedMembers(api, pods),
-      readableClaim(api, { namespace, name: place.name }),
+      findClaim(api, { namespace, name: place.name }),
       findClaim(api, { namespace, name: pods.nameOf(SPARE_ORDINAL) }),
     ]);
     const replicas = wanted.isTerminating ? undefined : wanted.replicas;
@@ -68,9 +67,8 @@ export async function gather(
       ),
     );
     // In a cluster of one member, the temporary member may hold the only copy of the data.
-    const mayHaveData =
-      spare === 'forbidden' ? record !== undefined : spare && spare.status?.phase !== 'Pending';
-    if (mayHaveData === true && ordinal !== SPARE_ORDINAL) {
+    const mayHaveData = spare !== undefined && spare.status?.phase !== 'Pending';
+    if (mayHaveData && ordinal !== SPARE_ORDINAL) {
       const state = await client.stateOf(SPARE_ORDINAL, about);
       peers.push({ name: pods.nameOf(SPARE_ORDINAL), state });
     }

@@ -104,15 +104,6 @@ export class PeerClient {
     bodyOf(await this.change(PEER_ROUTES.removeMember, through, { id: formatId(id) }));
   }
 
-  /**
-   * Whether a member reports the size of its database.
-   * @throws Error if it does not respond
-   */
-  async reportsSpace(ordinal: number): Promise<boolean> {
-    const { status } = await this.call(PEER_ROUTES.space, ordinal, { timeoutMs: QUERY_TIMEOUT_MS });
-    return status !== 404;
-  }
-
   /** Never rejects. */
   async stateOf(ordinal: number, about?: MemberId): Promise<PeerState> {
     try {

@@ -12,7 +12,7 @@ import {
 import {
   SPARE_ORDINAL,
   isRetiring,
-  readableClaim,
+  findClaim,
   type KubernetesApi,
   type EventReason,
 } from '../kubernetes/index.ts';
@@ -81,7 +81,7 @@ async function findDeparture(deps: ShutdownDeps): Promise<Departure | undefined>
   if (isScaledBelow(scale, pods.ordinal))
     return { reason: 'the StatefulSet was scaled down', replicas };
   const pod = { namespace: pods.namespace, name: pods.nameOf(pods.ordinal) };
-  const claim = await readableClaim(api, pod).catch(() => undefined);
+  const claim = await findClaim(api, pod).catch(() => undefined);
   return claim && isRetiring(claim)
     ? { reason: 'the volume is being replaced', replicas }
     : undefined;

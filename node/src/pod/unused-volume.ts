@@ -18,7 +18,7 @@ export async function hasUnusedVolume(
 ): Promise<boolean> {
   const [pod, claim] = await Promise.all([api.find(PODS, name), findClaim(api, name)]);
   // A scheduled pod may be running on a node that is cut off, even with an emptyDir.
-  if (pod?.spec?.nodeName !== undefined || claim === 'forbidden') return false;
+  if (pod?.spec?.nodeName !== undefined) return false;
   if (claim === undefined) return true;
   const { dataSource, dataSourceRef, selector, volumeName } = claim.spec ?? {};
   if ((dataSource ?? dataSourceRef ?? selector) !== undefined) return false;

@@ -76,7 +76,7 @@ export async function act(context: ActionContext, action: Action): Promise<void>
       return saveAuthority(context, { number: number + 1, generation, current: pair, isAutomatic });
     }
     case 'copy-ca':
-      return saveCaCopy(context, action.pair, caCopy?.links ?? '');
+      return saveCaCopy(context, action.pair, caCopy.links);
     case 'link-ca': {
       const link = await issueLink(await readAuthority(action.signer), action.ca, context.now);
       return saveCaCopy(context, action.signer, link + bundleOf(action.earlier));

@@ -57,7 +57,7 @@ async function lastRuns(
 ): Promise<Outcome> {
   const place = { namespace: kit.namespace, name: `${kit.name}-backup-status` };
   const unreadable = degraded(`cannot read ConfigMap ${place.name}`);
-  // A chart before 0.6 does not grant access to this ConfigMap, which must not fail a deployment.
+  // An unreadable backup status must not fail a deployment.
   const found = await deps.api.find(CONFIG_MAPS, place).catch(() => null);
   if (found === null) return unreadable;
   const runs: Outcome[] = [];

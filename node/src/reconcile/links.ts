@@ -24,7 +24,7 @@ export function linksFrom(
   { observed, now }: PlanInput,
   cas: readonly X509Certificate[],
 ): X509Certificate[] {
-  const known = [observed.caCopy?.links, observed.leaves.server?.links]
+  const known = [observed.caCopy.links, observed.leaves.server?.links]
     .flatMap(readableCertificates)
     .filter((link) => isLasting(link, now));
   const chain: X509Certificate[] = [];
@@ -41,7 +41,7 @@ export function linksFrom(
 export function planCaCopy({ observed }: PlanInput): Action | undefined {
   const { caCopy, authority, leaves } = observed;
   const server = leaves.server?.pair;
-  if (caCopy === undefined || !server?.certificate) return undefined;
+  if (!server?.certificate) return undefined;
   const isSigner = (ca: Pair | undefined) =>
     ca !== undefined && canIssue(ca) && chainsTo(server, readableCertificates(ca.certificate));
   const pair = [authority?.current, caCopy.pair].find(isSigner) ?? NO_PAIR;
@@ -50,7 +50,7 @@ export function planCaCopy({ observed }: PlanInput): Action | undefined {
 }
 
 export function planLink(input: PlanInput, offer: Offer): Action | undefined {
-  const signer = input.observed.caCopy?.pair ?? NO_PAIR;
+  const signer = input.observed.caCopy.pair;
   const [previous] = readableCertificates(signer.certificate);
   const [ca] = offer.server.cas;
   if (!previous || !ca?.ca || hasCa([previous], ca) || !canIssue(signer)) return undefined;

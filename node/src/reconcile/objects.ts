@@ -5,7 +5,6 @@ import {
   STATEFUL_SETS,
   awaitsRestore,
   configurationId,
-  isKubernetesError,
   parseRecord,
   usedGeneration,
   type ConfigMap,
@@ -90,7 +89,7 @@ export async function observe(api: Api, kit: KitFile, now: Date): Promise<Snapsh
     );
   // The CA's copy is read before the other Secrets, so that a plan that is based on older objects
   // cannot overwrite it.
-  await read([caCopySecret(kit)]).catch(unlessForbidden);
+  await read([caCopySecret(kit)]);
   const [record, statefulSet] = await Promise.all([
     api.find(CONFIG_MAPS, { namespace, name: recordConfigMap(kit) }),
     api.find(STATEFUL_SETS, { namespace, name: kit.name }),
@@ -129,7 +128,7 @@ export async function observe(api: Api, kit: KitFile, now: Date): Promise<Snapsh
       replicas: statefulSet?.metadata.deletionTimestamp ? 0 : (statefulSet?.spec?.replicas ?? 0),
       leaves,
       authority: authority && parseAuthority(textsOf(authority)),
-      caCopy: secrets.has(caCopySecret(kit)) ? caCopyIn(secrets.get(caCopySecret(kit))) : undefined,
+      caCopy: caCopyIn(secrets.get(caCopySecret(kit))),
       sources: byRole((role) => leafIn(sourceNames(kit)[role])),
       probe: leafIn(probeSecret(kit)),
       trustBundle,
@@ -144,11 +143,6 @@ function caCopyIn(secret: Secret | undefined): Observed['caCopy'] {
   const texts = textsOf(secret);
   const { 'tls.crt': certificate = '', 'tls.key': key = '', [LINKS_KEY]: links = '' } = texts;
   return { pair: { certificate, key }, links };
-}
-
-/** Ignores the error for an object that the Role of an older chart does not include. */
-export function unlessForbidden(error: unknown): void {
-  if (!isKubernetesError(error, 'Forbidden')) throw error;
 }
 
 export const policyData = (policy: Policy, trust: Trust): Record<string, string> => ({
@@ -179,7 +173,7 @@ export async function readPolicyMaps(api: Api, kit: KitFile): Promise<Snapshot['
   const read = async (name: string) =>
     maps.set(name, await api.find(CONFIG_MAPS, { namespace: kit.namespace, name }));
   await read(policyConfigMap(kit));
-  await read(policyCopyConfigMap(kit)).catch(unlessForbidden);
+  await read(policyCopyConfigMap(kit));
   return maps;
 }
 

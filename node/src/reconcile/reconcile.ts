@@ -24,9 +24,7 @@ import { queryPodOverHttp } from './volumes/observe.ts';
 import { VolumeTask } from './volumes/task.ts';
 
 export interface ReconcileOptions
-  extends
-    TaskOptions,
-    Partial<Pick<RunOptions, 'signal' | 'identity' | 'onStatus' | 'isLeaseOptional'>> {
+  extends TaskOptions, Partial<Pick<RunOptions, 'signal' | 'identity' | 'onStatus'>> {
   /** Keep running until the signal is aborted. */
   readonly watch?: boolean;
   /** Print the next step for the certificates without executing it. */
@@ -83,7 +81,6 @@ export async function reconcile(
     identity: `${hostname()}_${process.pid}`,
     signal: new AbortController().signal,
     onStatus: () => {},
-    isLeaseOptional: true,
     ...options,
     tasks: TASKS,
     mounted,

@@ -33,10 +33,8 @@ export interface Observed {
   readonly leaves: Leaves;
   /** The Secret <name>-ca, unless the CA is the user's. */
   readonly authority: AuthorityState | undefined;
-  /**
-   * The Secret <name>-ca-copy, which may be empty. Undefined if the Role is older than that Secret.
-   */
-  readonly caCopy: { readonly pair: Pair; readonly links: string } | undefined;
+  /** The Secret <name>-ca-copy, which may be empty. */
+  readonly caCopy: { readonly pair: Pair; readonly links: string };
   /** What cert-manager or the user supply. */
   readonly sources: Leaves;
   readonly probe: StoredLeaf | undefined;

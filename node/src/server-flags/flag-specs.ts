@@ -106,7 +106,6 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       '4294967295',
       'Maximum number of concurrent streams on each client connection.',
     ],
-    ['client-threads', 'number', '0', 'Has no effect; one thread serves all clients.', 'inert'],
     [
       'grpc-keepalive-min-time',
       'duration',

@@ -62,9 +62,9 @@ export interface StateReport {
   readonly stoppedPeers: readonly StoppedPeer[];
   /** The member's wall clock. Version 0.3 does not report it. */
   readonly nowMs?: number;
-  /** Reported since version 0.5, once the member has loaded its data. */
+  /** Reported once the member has loaded its data. */
   readonly progress?: ProgressReport;
-  /** Reported since version 0.8, if there are any. */
+  /** Reported if there are any. */
   readonly certificateErrors?: readonly CertificateError[];
 }
 

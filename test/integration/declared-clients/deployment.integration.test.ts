@@ -1,4 +1,4 @@
-// The process of the clients' Deployment.
+// The process of the reconciler's Deployment.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ test('exits with status 0 when its pod is deleted', async () => {
   const file = join(directory, 'kit.json');
   writeFileSync(file, JSON.stringify(testKit()));
   const env = { BINNACLE_KIT_FILE: file, BINNACLE_TEST_KUBERNETES_API: await api.start() };
-  const child = spawn(BINARY, ['reconcile', '--watch-clients'], {
+  const child = spawn(BINARY, ['reconcile', '--watch'], {
     env: { ...process.env, ...env },
     stdio: ['ignore', 'pipe', 'inherit'],
   });

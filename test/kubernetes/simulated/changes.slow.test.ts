@@ -36,7 +36,6 @@ import {
 } from '../../../node/src/reconcile/testing/simulated-stateful-set.ts';
 import {
   BROKEN_IMAGE,
-  SILENT_IMAGE,
   SimulatedVolumes,
 } from '../../../node/src/reconcile/testing/simulated-volumes.ts';
 import { DISCARD_OLD_DATA } from '../../../node/src/reconcile/volumes/old-data.ts';
@@ -277,19 +276,6 @@ test.each([
   expect(revisionOf(cluster.pod(0)!)).toBe(revision);
   await it.converge();
   expect(cluster.api.asked.filter((request) => !isAllowed(cluster.kit, request))).toEqual([]);
-});
-
-test('an upgrade finishes after a rollback that left the temporary member', async () => {
-  const it = await install(3);
-  await it.commit({ class: 'second', generation: 2 });
-  await it.until(() => it.cluster.votes(SPARE_ORDINAL));
-  // That release knows nothing of volumes, and its members are recreated when their nodes restart.
-  it.cluster.deploy({ ...FIRST, members: 3, image: SILENT_IMAGE });
-  await setStrategy(it.cluster.api, it.cluster.kit, it.cluster.set, 0);
-  it.cluster.advance(5000);
-  expect(revisionOf(it.cluster.pod(0)!)).toContain(SILENT_IMAGE);
-  await it.commit({});
-  await it.converge();
 });
 
 test.each([0, SPARE_ORDINAL])(

@@ -17,7 +17,7 @@ const EXIT_SIGINT = 130;
 /** npm forwards the Ctrl-C that the terminal already delivered. */
 const SIGNAL_ECHO_MS = 1000;
 
-export function terminalOperator(flags: Flags, formerName?: string): Operator {
+export function terminalOperator(flags: Flags): Operator {
   return {
     showPlan(plan) {
       const text = textOf({ ...plan, now: new Date() }, flags);
@@ -30,8 +30,7 @@ export function terminalOperator(flags: Flags, formerName?: string): Operator {
       const isResult = plan.kind !== 'new-cluster' || plan.hasArchive || flags.bool('plan');
       (isResult ? process.stdout : process.stderr).write(text);
     },
-    confirm: (cluster) =>
-      isConfirmed(cluster, flags.text('yes') === formerName ? cluster : flags.text('yes')),
+    confirm: (cluster) => isConfirmed(cluster, flags.text('yes')),
     note,
     interruptible,
     onKeysWritten: counter('restored keys'),

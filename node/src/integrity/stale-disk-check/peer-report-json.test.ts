@@ -38,29 +38,6 @@ test('a peer report round-trips through JSON', () => {
 });
 
 test.each([
-  { isLearner: false, mayBeCommitted: { term: 2, index: 9 } },
-  { isLearner: true, mayBeCommitted: { term: 0, index: 0 } },
-])(
-  'the report of 0.4.0 is completed, for a learner: $isLearner',
-  ({ isLearner, mayBeCommitted }) => {
-    const text = JSON.stringify({
-      from: 'a',
-      term: 2,
-      last: { term: 2, index: 9 },
-      voters: ['a', 'b'],
-      appliedIndex: 7,
-      acknowledged: null,
-      members: JSON.stringify([{ id: 10, peerURLs: [], isLearner }]),
-    });
-    expect(peerReportFromJson(text).report).toMatchObject({
-      mayBeCommitted,
-      commitIndex: 7,
-      isElectable: !isLearner,
-    });
-  },
-);
-
-test.each([
   ['null', 'expected an object'],
   ['{', 'JSON'],
   ['{"voters":[]}', 'invalid member ID'],

@@ -38,25 +38,13 @@ export function peerReportFromJson(text: string): PeerReportResponse {
     voters: voters.map(idFrom),
     appliedIndex: counterFrom(parsed['appliedIndex']),
     acknowledged: acknowledged === null ? undefined : acknowledgementFrom(acknowledged),
+    mayBeCommitted: entryFrom(parsed['mayBeCommitted']),
+    commitIndex: counterFrom(parsed['commitIndex']),
+    isElectable: parsed['isElectable'] === true,
     ...(seen !== undefined && { seen: entryFrom(seen) }),
   };
   const members = membersFromJson(typeof parsed['members'] === 'string' ? parsed['members'] : '');
-  // Versions before 0.5.0 do not send the remaining fields.
-  const isLearner = members.some(({ id, isLearner }) => id === report.from && isLearner);
-  const {
-    mayBeCommitted = isLearner ? { index: 0, term: 0 } : report.last,
-    commitIndex = report.appliedIndex,
-    isElectable = !isLearner,
-  } = parsed;
-  return {
-    report: {
-      ...report,
-      mayBeCommitted: entryFrom(mayBeCommitted),
-      commitIndex: counterFrom(commitIndex),
-      isElectable: isElectable === true,
-    },
-    members,
-  };
+  return { report, members };
 }
 
 function acknowledgementFrom(value: unknown): PeerReport['acknowledged'] {

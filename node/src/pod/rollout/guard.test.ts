@@ -24,7 +24,6 @@ let leads: boolean;
 let leader: bigint;
 let told: string[];
 /** A leader that responds is of a release that does not report its database size. */
-let isLeaderReachable: boolean;
 
 const pods = podsOf(
   { statefulSet: 'b', service: 'b-headless', clusterDomain: 'cluster.local' },
@@ -77,7 +76,6 @@ beforeEach(async () => {
   leads = true;
   leader = 2n;
   told = [];
-  isLeaderReachable = true;
   const voters = [0, 1, 2].map((i) => ({ id: BigInt(i + 1), name: `b-${i}`, peerUrls: [] }));
   const member = {
     membership: { voters: () => voters, get: (id: bigint) => voters[Number(id) - 1] },
@@ -99,8 +97,6 @@ beforeEach(async () => {
     world: { ...realWorld(), clock },
     client: {
       appliedIndex: async () => (etcdIndex === undefined ? COMMIT_INDEX : undefined),
-      reportsSpace: () =>
-        isLeaderReachable ? Promise.resolve(false) : Promise.reject(new Error('ECONNREFUSED')),
     },
     reporter: { info: async (code) => void told.push(code) },
     member: () => member,
@@ -220,24 +216,6 @@ test("a rollout stops at the user's partition, and the user's OnDelete is left a
   setStrategy({ type: 'OnDelete' });
   await pass(3);
   expect(strategy()).toEqual({ type: 'OnDelete' });
-});
-
-test('a follower continues a rollout that a leader of an older release has stalled', async () => {
-  putSet('v2', 'v1');
-  await pass(1);
-  expect(strategy()).toEqual(partition(2));
-  leads = false;
-  leader = 1n;
-  isLeaderReachable = false;
-  await pass(45);
-  expect(strategy()).toEqual(HELD);
-  isLeaderReachable = true;
-  putSet('v2', 'v1', { readyReplicas: 2 });
-  await pass(30);
-  expect(strategy()).toEqual(HELD);
-  putSet('v2', 'v1');
-  await pass(30);
-  expect(strategy()).toEqual(partition(0));
 });
 
 test('without a quorum, broken pods of an old template are replaced', async () => {

@@ -45,7 +45,7 @@ export interface RolloutDeps extends AvailabilityDeps {
   readonly world: World;
   readonly logger: Logger;
   readonly api: KubernetesApi;
-  readonly client: Pick<PeerClient, 'appliedIndex' | 'reportsSpace'>;
+  readonly client: Pick<PeerClient, 'appliedIndex'>;
   readonly reporter: Pick<StatusReporter, 'info'>;
   /** Undefined while this pod waits to start. */
   readonly member: () => GuardedMember | undefined;
@@ -127,7 +127,7 @@ export class RolloutGuard {
     const strategy = strategyOf(set);
     if (leader === undefined) {
       if (strategy === 'manual') return;
-      for (const name of await this.fallback.check(set, member)) await this.reportReplaced(name);
+      for (const name of await this.fallback.check(member)) await this.reportReplaced(name);
       return;
     }
     this.fallback.reset();

@@ -9,7 +9,7 @@ import {
   type ReconcilerStatus,
 } from '../../kubernetes/index.ts';
 import { kitConfigMap } from '../names.ts';
-import { readConfiguration, unlessForbidden } from '../objects.ts';
+import { readConfiguration } from '../objects.ts';
 import type { Task, TaskDeps, TaskOptions } from '../task.ts';
 import { relabel } from '../relabel.ts';
 import { StatusBoard, withdrawn, type Basis } from './status-board.ts';
@@ -160,13 +160,12 @@ export class ControlLoop {
   }
 
   private async publish(api: TaskDeps['api']): Promise<void> {
-    // A chart before 0.6 does not grant access to the status ConfigMap.
-    const stored = await readStatus(api, this.options.mounted).catch(unlessForbidden);
-    if (stored && stored.request.serial !== this.request.serial) this.wakeTasks();
-    this.request = stored?.request ?? this.request;
-    const status = this.board.status(this.basis, stored?.status, this.deps.now());
+    const stored = await readStatus(api, this.options.mounted);
+    if (stored.request.serial !== this.request.serial) this.wakeTasks();
+    this.request = stored.request;
+    const status = this.board.status(this.basis, stored.status, this.deps.now());
     try {
-      await stored?.write({ status });
+      await stored.write({ status });
     } finally {
       this.options.onStatus(status);
     }

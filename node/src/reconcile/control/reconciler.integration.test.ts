@@ -2,6 +2,8 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import {
   KubernetesApi,
+  KubernetesError,
+  LEASES,
   RecordStore,
   configurationId,
   placeholderRecord,
@@ -110,6 +112,17 @@ it('withdraws its status when it stops, unlike a Job', async () => {
   expect(status()?.conditions.filter((one) => one.status !== 'Unknown')).toEqual([]);
   await run('job');
   expect(reasonOf('Certificates')).toBe('UpToDate');
+});
+
+it('does no work as a Job that may not read the Lease', async () => {
+  const find = api.find.bind(api);
+  vi.spyOn(api, 'find').mockImplementation((resource, name) =>
+    resource.plural === LEASES.plural
+      ? Promise.reject(new KubernetesError(403, 'Forbidden', 'the Lease is forbidden', 'get'))
+      : find(resource, name),
+  );
+  await expect(run('job')).rejects.toThrow('the Lease is forbidden');
+  expect([status(), server.all('secrets', 'c')]).toEqual([undefined, []]);
 });
 
 it('takes a Lease only when it has expired or was released', async () => {

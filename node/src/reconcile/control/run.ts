@@ -23,8 +23,6 @@ const AWAITED: readonly ConditionType[] = ['Certificates', 'Clients', 'Volumes',
 
 export interface RunOptions extends Omit<ControlLoopOptions, 'trustsMounted'> {
   readonly signal: AbortSignal;
-  /** Set for the commands of a chart before 0.6, whose Role does not include the Lease. */
-  readonly isLeaseOptional: boolean;
 }
 
 /** Resolves when the signal is aborted. */
@@ -76,11 +74,8 @@ async function lead(deps: ControlLoopDeps, options: RunOptions & ControlLoopOpti
     setMaxListeners(0, signal);
     return new ControlLoop(deps, options, signal).run();
   };
-  const isHeld = await lease.acquire().catch((error: unknown) => {
-    if (!options.isLeaseOptional || !isKubernetesError(error, 'Forbidden')) throw error;
-  });
-  if (isHeld === false) return false;
-  await (isHeld ? lease.holdDuring(work, options.signal) : work(options.signal));
+  if (!(await lease.acquire())) return false;
+  await lease.holdDuring(work, options.signal);
   return true;
 }
 

@@ -7,7 +7,7 @@ import { endMs, expiresSoon } from '../../platform/x509/path.ts';
 import { newestCopies, readableCertificates, type StoredLeaf } from '../certificates.ts';
 import { keyMatches, neededFor, problemOf } from '../checks.ts';
 import { ROLES, podName, secretNames, sourceNames, type Role } from '../names.ts';
-import { unlessForbidden, type Api } from '../objects.ts';
+import { type Api } from '../objects.ts';
 import type { Observed, Rejection } from '../step.ts';
 import { clientUserRemarks } from './client-user.ts';
 import { flawsOf, flawsText, requiredLeaf, type Cluster, type Flaw } from './flaws.ts';
@@ -64,7 +64,7 @@ export async function reviewCertificates(
 async function otherPodsOf(api: Api, kit: KitFile, { replicas }: Observed): Promise<number[]> {
   const ordinals = Array.from({ length: replicas }, (_, ordinal) => ordinal).slice(kit.members);
   const place = { namespace: kit.namespace, name: podName(kit, SPARE_ORDINAL) };
-  const spare = await api.find(PODS, place).catch(unlessForbidden);
+  const spare = await api.find(PODS, place);
   return spare === undefined ? ordinals : [...ordinals, SPARE_ORDINAL];
 }
 

@@ -3,6 +3,7 @@
 import {
   STATEFUL_SETS,
   gateOf,
+  isKubernetesError,
   isOutdated,
   isReady,
   isRolledOut,
@@ -19,7 +20,6 @@ import {
   type StatefulSet,
 } from '../../kubernetes/index.ts';
 import { podName } from '../names.ts';
-import { unlessForbidden } from '../objects.ts';
 import { wakeController } from '../pods.ts';
 import {
   WaitTimer,
@@ -31,22 +31,18 @@ import {
   type Task,
   type TaskDeps,
 } from '../task.ts';
-import { startRolloutOfFirstRelease } from './first-release.ts';
 
 /** The controller recreates a pod sooner than this, unless it is rejected. */
 const MISSING_POD_MS = 5_000;
 
-type ReadMetrics = Parameters<typeof startRolloutOfFirstRelease>[2];
 type Pods = readonly (Pod | undefined)[];
 
 export class RolloutTask implements Task {
   private readonly deps: TaskDeps;
   private readonly missing: WaitTimer;
-  private readonly readMetrics: ReadMetrics;
   private wokenMs = 0;
 
-  constructor(deps: TaskDeps, readMetrics?: ReadMetrics) {
-    this.readMetrics = readMetrics;
+  constructor(deps: TaskDeps) {
     this.deps = deps;
     this.missing = new WaitTimer(deps.now);
   }
@@ -73,8 +69,6 @@ export class RolloutTask implements Task {
       return progressing(`${updated}; the others are updated when their volumes are replaced`);
     // A running member replaces outdated pods itself, once it is sure that there is no leader.
     if (pods.some((pod) => pod && isOld(pod) && !runsMember(pod))) await this.restart(kit, pods);
-    if (await startRolloutOfFirstRelease(api, kit, this.readMetrics))
-      this.deps.print('started the rollout, because version 0.1 members cannot start it');
     const unready = pods.flatMap((pod, i) => (pod && isReady(pod) ? [] : podName(kit, i)));
     return progressing(`${updated}${unready.length ? `, waiting for ${unready.join(', ')}` : ''}`);
   }
@@ -106,8 +100,10 @@ export class RolloutTask implements Task {
     const name = gateOf(set);
     if (name === undefined || (!isOpen && (!isRolling || missing >= 0))) return;
     const gate = { namespace: kit.namespace, name };
-    // The Role may be that of an older chart, or still name the previous gate.
-    await setGate(api, gate, isOpen ? 'open' : 'closed').catch(unlessForbidden);
+    // The Role may still name the previous gate.
+    await setGate(api, gate, isOpen ? 'open' : 'closed').catch((error: unknown) => {
+      if (!isKubernetesError(error, 'Forbidden')) throw error;
+    });
     // Each wake-up writes the StatefulSet, which can fail a conditional write of the volume task.
     // The wake-ups therefore back off.
     if (!isStarved || now().getTime() - this.wokenMs < missingMs / 2) return;

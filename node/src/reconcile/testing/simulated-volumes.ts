@@ -16,8 +16,6 @@ import { SimulatedStatefulSet, type Settings } from './simulated-stateful-set.ts
 
 /** It never starts. */
 export const BROKEN_IMAGE = 'broken';
-/** Like 0.4, it has no /probe/member. */
-export const SILENT_IMAGE = 'silent';
 const ORDINALS = [0, 1, 2, 3, 4, SPARE_ORDINAL];
 
 /** What a volume holds. Only a voter's has every entry. */
@@ -106,8 +104,7 @@ export class SimulatedVolumes extends SimulatedStatefulSet {
     // The job's view is outdated by the time it acts.
     this.advance(2);
     const ordinal = Number(address);
-    if (!this.runs(ordinal) || this.has(ordinal, SILENT_IMAGE))
-      return Promise.reject(new Error('connection refused'));
+    if (!this.runs(ordinal)) return Promise.reject(new Error('connection refused'));
     const blankClaim = this.seen.get(this.pod(ordinal)?.metadata.uid ?? '') ?? null;
     if (!this.voters.has(ordinal) || !this.hasQuorum)
       return Promise.resolve({ problem: 'not ready', blankClaim, cluster: null });

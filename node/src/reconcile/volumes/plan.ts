@@ -138,23 +138,11 @@ function removeSpare(state: ClusterState): VolumeStep {
   const { claim, pod, name } = spare;
   const hasData = claim !== undefined && !isUnused(claim) && !isTerminating(claim);
   const obstacles = hasData ? obstaclesAmong(members, state) : [];
-  const mayStop = obstacles.length === 0 || isRedundant(state);
-  if (mayStop && pod && !isTerminating(pod)) return stop(spare, members);
   if (obstacles.length > 0) return wait(`the members no longer need ${name}`, obstacles);
+  if (pod && !isTerminating(pod)) return stop(spare, members);
   if (pod !== undefined || isTerminating(claim))
     return wait(`${name} is gone`, [{ text: `its ${pod ? 'pod' : 'claim'} is terminating` }]);
   if (viewsOf(members).some(({ voters }) => voters.includes(spare.ordinal)))
     return wait(`${name} is gone`, [{ text: 'it is still a voting member' }]);
   return protectOldData(spare, state) ?? { kind: 'delete-claim', slot: spare };
-}
-
-/**
- * Members before 0.5 cannot report, and are not updated until the temporary member has left. Its
- * own view is enough to stop it, but not to delete its volume.
- */
-function isRedundant({ change, members, spare }: ClusterState): boolean {
-  const [view] = viewsOf([spare]);
-  const works = ({ pod, ordinal }: Slot) =>
-    pod && isReady(pod) && view?.voters.includes(ordinal) && !view.impaired.includes(ordinal);
-  return change === 'rollout' && members.every(works);
 }

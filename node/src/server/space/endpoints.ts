@@ -34,7 +34,6 @@ export function spaceOf(member: SpaceMember): SpaceResponse {
  * `spaceOf` for completion.
  */
 export function beginDefragmentation(member: SpaceMember): void {
-  // A leader before 0.9 ignores `cannotDefragment`.
   if (isBusy(member) || member.state.backend.wasDefragmentationDenied) return;
   const { logger } = member;
   const before = spaceOf(member).sizeBytes;

@@ -6,8 +6,8 @@ export interface SpaceResponse {
   /** The part that holds data. Only defragmentation reclaims the rest. */
   readonly inUseBytes: number;
   readonly isDefragmenting: boolean;
-  /** The member's file system could not replace the database. Absent before 0.9. */
-  readonly cannotDefragment?: boolean;
+  /** The member's file system could not replace the database. */
+  readonly cannotDefragment: boolean;
 }
 
 /** @throws Error if the fields are not a valid response */

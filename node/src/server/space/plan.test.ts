@@ -14,6 +14,7 @@ const member = (
   sizeBytes: size * MB,
   inUseBytes: inUse * MB,
   isDefragmenting: false,
+  cannotDefragment: false,
   isTried: false,
   ...more,
 });
