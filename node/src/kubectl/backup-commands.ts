@@ -51,18 +51,18 @@ const LIST_FLAGS: readonly FlagSpec[] = [
 ];
 
 /** @param program how the examples start */
-export const backupCommandsOf = (program: string): BackupCommand[] => [
+export const BACKUP_COMMANDS: readonly BackupCommand[] = [
   {
     name: 'backup list',
     summary: 'List backups and recoverable time ranges',
-    examples: [`${program} backup list`],
+    examples: ['kubectl binnacle backup list'],
     flags: LIST_FLAGS,
     taskOf: (_, flags) => readOnlyTask('list', givenFlags(flags, LIST_FLAGS)),
   },
   {
     name: 'backup changes',
     summary: 'List when keys were created, updated and deleted, from the archive',
-    examples: [`${program} backup changes --prefix /config/ --since 2h`],
+    examples: ['kubectl binnacle backup changes --prefix /config/ --since 2h'],
     flags: CHANGES_FLAGS,
     taskOf: (_, flags) => readOnlyTask('changes', givenFlags(flags, CHANGES_FLAGS)),
   },
@@ -71,7 +71,7 @@ export const backupCommandsOf = (program: string): BackupCommand[] => [
     parameters: '[NAME]',
     summary: 'Verify a backup by restoring it into a temporary member',
     description: 'Without NAME, it verifies the newest backup and replays the archive.',
-    examples: [`${program} backup verify`],
+    examples: ['kubectl binnacle backup verify'],
     flags: [
       boolFlag('all', 'Verify all unverified backups, and replay the whole archive.'),
       SECONDARY,
@@ -81,7 +81,7 @@ export const backupCommandsOf = (program: string): BackupCommand[] => [
   {
     name: 'backup accept',
     summary: 'Accept a new cluster in place of the one that was backed up under its name',
-    examples: [`${program} backup accept`],
+    examples: ['kubectl binnacle backup accept'],
     flags: [SECONDARY],
     taskOf: (_, flags) => ({
       title: 'accept',

@@ -14,7 +14,7 @@ export const CONFIRM_FLAGS: readonly FlagSpec[] = [
 export const SELECTORS = ['backup', 'name', 'time', 'revision'] as const;
 
 /** Forwarded to `binnacle restore`. */
-export const RESTORE_OPTIONS: readonly FlagSpec[] = [
+const RESTORE_OPTIONS: readonly FlagSpec[] = [
   boolFlag(
     'allow-absent',
     'Restore without the members that are down; they rejoin when they return.',
@@ -45,7 +45,7 @@ export const RESTORE_OPTIONS: readonly FlagSpec[] = [
   ),
 ];
 
-export const UNDO = boolFlag(
+const UNDO = boolFlag(
   'undo',
   'Undo the last restore of the whole cluster, by restoring its safety backup.',
 );

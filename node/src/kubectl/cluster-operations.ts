@@ -18,20 +18,16 @@ export interface Target {
   /** The StatefulSet name, which prefixes all other names. */
   readonly name: string;
   readonly kubectl: Kubectl;
-  /** The server TLS Secret, if it has a custom name. */
-  readonly serverTls?: string;
   /** The full command line that runs `command` against this cluster. */
   commandLine(command: string): string;
 }
 
 /** @returns the exit code, which is 1 if members are missing */
 export async function showStatusOf(target: Target, screen: Screen): Promise<number> {
-  const { name, kubectl, serverTls = `${name}-server-tls`, commandLine } = target;
-  const model = await gatherStatus(kubectl, name, serverTls);
+  const { name, kubectl } = target;
+  const model = await gatherStatus(kubectl, name, `${name}-server-tls`);
   if (model === undefined) {
-    screen.line(
-      `Cluster ${name} not found in namespace ${kubectl.namespace}. To create it: ${commandLine('up')}`,
-    );
+    screen.line(`Cluster ${name} not found in namespace ${kubectl.namespace}.`);
     return 1;
   }
   for (const line of statusLines(model, new Date(), screen.color)) screen.line(line);

@@ -4,7 +4,7 @@ import { exactly } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { LEAF_ONLY, RESTORE_FLAGS, restoreArguments } from './change-flags.ts';
-import { SECONDARY, backupCommandsOf, givenFlags } from './backup-commands.ts';
+import { BACKUP_COMMANDS, SECONDARY, givenFlags } from './backup-commands.ts';
 import { makeBackupOf, restoreOf, runTask, type Target } from './cluster-operations.ts';
 import { rejectUrlCredentials } from './job-secret.ts';
 import { salvageCommand } from './salvage.ts';
@@ -47,7 +47,7 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
         process.exitCode = await makeBackupOf(await find(), screen, givenFlags(flags, RUN_FLAGS));
       },
     },
-    ...backupCommandsOf('kubectl binnacle').map(({ taskOf, ...command }) => ({
+    ...BACKUP_COMMANDS.map(({ taskOf, ...command }) => ({
       ...command,
       run: asJob(taskOf),
     })),

@@ -45,13 +45,10 @@ export function finish(program: string, args: readonly string[], input = ''): Pr
 export function runVisibly(
   program: string,
   args: readonly string[],
-  { input, ...options }: { input?: string; cwd?: string; env?: NodeJS.ProcessEnv } = {},
+  { env }: { env: NodeJS.ProcessEnv },
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    const stdin = input === undefined ? 'inherit' : 'pipe';
-    const child = spawn(program, args, { ...options, stdio: [stdin, 'inherit', 'inherit'] });
-    child.stdin?.on('error', () => undefined); // it may exit without reading all input
-    child.stdin?.end(input);
+    const child = spawn(program, args, { env, stdio: 'inherit' });
     child.once('error', (error) => reject(new Problem(`${program}: ${error.message}`)));
     child.once('close', (code, signal) => {
       const how = code === null ? `was killed by ${signal}` : `exited with status ${code}`;
@@ -82,11 +79,6 @@ export class Kubectl {
     const context = this.context === '' ? [] : ['--context', this.context];
     const namespace = this.namespace === '' ? [] : ['-n', this.namespace];
     return [...kubeconfig, ...context, ...namespace, ...args];
-  }
-
-  /** @param namespace '' for objects that name their own, which -n would have to match */
-  within(namespace: string): Kubectl {
-    return new Kubectl(this.context, namespace, this.kubeconfig);
   }
 
   /** The command prefix to show in hints. */
@@ -127,16 +119,6 @@ export class Kubectl {
       throw new Problem(`kubectl get ${kinds}: ${explain(stderr)}`);
     }
     return (JSON.parse(stdout) as { items: T[] }).items;
-  }
-
-  /** Why the API server is unreachable, or undefined if it responds. */
-  async unreachable(): Promise<string | undefined> {
-    const { code, stderr } = await this.try(['get', '--raw', '/version', '--request-timeout=10s']);
-    return code === 0 ? undefined : explain(stderr);
-  }
-
-  async hasNamespace(): Promise<boolean> {
-    return (await this.get('namespace', this.namespace)) !== undefined;
   }
 }
 
