@@ -29,6 +29,7 @@ import {
 } from './workarounds/provider-options.ts';
 import { Reconciler } from './reconciler.ts';
 import { settingsOf, type Settings } from './settings/index.ts';
+import { supportedUpgrade } from './upgrade-guard.ts';
 import { validAndUnique } from './workarounds/unique-name.ts';
 
 /**
@@ -157,7 +158,11 @@ function declareChecks(
   verifyImage: boolean,
 ): { account: pulumi.Resource; checked: pulumi.CustomResourceOptions } {
   const hooks = leftoverHooks(() => account);
-  const isValid = pulumi.output(validAndUnique(parent, settings, () => account).then(() => true));
+  const isValid = pulumi.output(
+    validAndUnique(parent, settings, () => account)
+      .then(() => supportedUpgrade(settings, () => account))
+      .then(() => true),
+  );
   const account: k8s.core.v1.ServiceAccount = new k8s.core.v1.ServiceAccount(
     `${name}-service-account`,
     settings.from((setup) => withStorageLabel(memberAccess(setup, false).account, settings)),

@@ -3,6 +3,7 @@ Reports all conflicts between keys at once, with the same messages as
 node/src/cluster-config/checks.ts.
 */}}
 {{- define "binnacle.check" -}}
+{{- include "binnacle.checkUpgrade" . }}
 {{- $found := concat
       (include "binnacle.checkNames" . | fromJsonArray)
       (include "binnacle.checkExisting" . | fromJsonArray)

@@ -12,7 +12,15 @@ import type { KubernetesObject } from '../../objects/index.ts';
 import { CHART, helm, NAMESPACE, objectsIn, RELEASE, type Values } from './helm.ts';
 
 const KINDS: Readonly<Record<string, readonly string[]>> = {
-  v1: ['Namespace', 'PersistentVolumeClaim', 'ConfigMap', 'Secret', 'Service', 'ServiceAccount'],
+  v1: [
+    'Namespace',
+    'Pod',
+    'PersistentVolumeClaim',
+    'ConfigMap',
+    'Secret',
+    'Service',
+    'ServiceAccount',
+  ],
   'apps/v1': ['StatefulSet', 'Deployment'],
   'batch/v1': ['Job', 'CronJob'],
   'policy/v1': ['PodDisruptionBudget'],

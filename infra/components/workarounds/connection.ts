@@ -18,6 +18,12 @@ export async function withKubectl<T>(
 ): Promise<T | undefined> {
   const setting = (key: string) => providerSetting(resource, key);
   if ((await setting('renderYamlToDirectory')) || (await setting('cluster'))) return undefined;
+  // In a preview, the Kubernetes cluster itself may not exist yet.
+  const provider = resource.getProvider('kubernetes:core:ServiceAccount');
+  const place = ['kubeconfig', 'context'].map(
+    (key): unknown => provider && Reflect.get(provider, key),
+  );
+  if ((await knownValue(pulumi.output(place))) === undefined) return undefined;
   const context = await setting('context');
   const kubeconfig = await setting('kubeconfig');
   if (kubeconfig === '' || kubeconfig === process.env['KUBECONFIG']) {

@@ -1,0 +1,85 @@
+// Rejects a rolling update from a release before 0.9.0, as the chart's _upgrade.tpl does.
+import * as pulumi from '@pulumi/pulumi';
+import { messageOf } from '../../node/src/base/index.ts';
+import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
+import type { Settings } from './settings/index.ts';
+import { withKubectl } from './workarounds/connection.ts';
+import { knownValue } from './workarounds/known-value.ts';
+import { stopDeployment } from './workarounds/stop.ts';
+
+const UNSUPPORTED = /^0\.[1-8]\.0\b/;
+/** Nine members, and the temporary one of a volume replacement. */
+const MAX_PODS = 10;
+
+/** A StatefulSet or a pod. */
+export interface LiveObject {
+  readonly kind: string;
+  readonly metadata: { readonly labels?: Readonly<Record<string, string>> };
+  readonly spec: {
+    readonly replicas?: number;
+    readonly volumeClaimTemplates?: readonly unknown[];
+    readonly containers?: readonly { readonly name: string; readonly image: string }[];
+  };
+}
+
+interface Wanted {
+  readonly name: string;
+  readonly namespace: string;
+  readonly stopped: boolean;
+}
+
+/**
+ * Resolves unless the deployed cluster is too old for this update.
+ * @param first returns the cluster's first resource, whose provider kubectl follows
+ */
+export async function supportedUpgrade(
+  settings: Settings,
+  first: () => pulumi.Resource,
+): Promise<void> {
+  const namespace = await knownValue(settings.namespace);
+  const isMocked = pulumi.runtime.getEngine() === undefined;
+  if (isMocked || namespace === undefined) return;
+  const { name, stopped } = settings.config;
+  const live = await withKubectl(first(), namespace, (kubectl) => readMembers(kubectl, name)).catch(
+    // kubectl is optional, so its failure must not block every update.
+    (error: unknown) =>
+      void pulumi.log.warn(
+        `Cannot check that existing members of ${name} run 0.9.0 or later, which a rolling upgrade requires: ${messageOf(error)}`,
+      ),
+  );
+  const problem = upgradeProblem(live ?? [], { name, namespace, stopped });
+  if (problem !== undefined) await stopDeployment(problem);
+}
+
+/** Reads the pods by name, because the user who deploys may be unable to list them. */
+async function readMembers(kubectl: Kubectl, name: string): Promise<LiveObject[]> {
+  const set = await kubectl.get<LiveObject>('statefulset', name);
+  if (set === undefined) return [];
+  const pods = Array.from({ length: MAX_PODS }, (_, ordinal) => `${name}-${ordinal}`);
+  const text = await kubectl.run(['get', 'pods', ...pods, '--ignore-not-found', '-o=json']);
+  return [set, ...(text.trim() === '' ? [] : (JSON.parse(text) as { items: LiveObject[] }).items)];
+}
+
+export function upgradeProblem(
+  live: readonly LiveObject[],
+  { name, namespace, stopped }: Wanted,
+): string | undefined {
+  const set = live.find(({ kind }) => kind === 'StatefulSet');
+  if (set === undefined) return undefined;
+  // The label is the installer's version. Pods can be older, with a pinned tag or during a rollout.
+  const tags = live
+    .flatMap(({ spec }) => spec.containers ?? [])
+    .filter((container) => container.name === 'binnacle')
+    .map(({ image }) => image.split('@')[0]!.split(':').at(-1)!);
+  const version = [set.metadata.labels?.['app.kubernetes.io/version'] ?? '', ...tags]
+    .flatMap((text) => UNSUPPORTED.exec(text) ?? [])
+    .at(-1);
+  const isRunning = tags.length > 0 || (set.spec.replicas ?? 0) > 0;
+  // If the same update started the members, the partition would give them the old pod template.
+  if (version === undefined || (!isRunning && stopped)) return undefined;
+  const problem = `Cannot upgrade cluster ${name} from ${version}: a rolling upgrade requires 0.9.0 or later. Upgrade to 0.9.0 first, and wait until all members run it.`;
+  // Members without volumes lose their data when they stop.
+  return (set.spec.volumeClaimTemplates ?? []).length === 0
+    ? problem
+    : `${problem} Or stop all members for the upgrade: run \`kubectl scale statefulset/${name} -n ${namespace} --replicas=0\`, wait until their pods are gone, upgrade with stopped: true, and then set stopped: false.`;
+}
