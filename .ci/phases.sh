@@ -289,7 +289,7 @@ phase_manual() {
 
 # Prints the oldest and the newest Pulumi SDK of the peer range. The README's commands run with a
 # recent SDK, so the default run adds only the oldest.
-pulumi_sdks() { if repeats; then echo 3.142.0 latest; else echo 3.142.0; fi; }
+pulumi_sdks() { if repeats; then echo 3.182.0 latest; else echo 3.182.0; fi; }
 
 # Unpacked, because installing Debian's package would start a registry service.
 unpack_registry() {
@@ -306,8 +306,8 @@ prepare_e2e() {
   require_kind
   require_pulumi
   oracles etcd-last-release writer
-  repeats || return 0
   require_history
+  repeats || return 0
   has docker-registry || [ -x "$cache/docker-registry/usr/bin/docker-registry" ] || unpack_registry
 }
 

@@ -34,7 +34,5 @@ it('is a package of components that the host of components loads', () => {
     process.stdout.write(found.map(({ name }) => name).sort().join(' '));`;
   const { stdout, stderr } = spawnSync(process.execPath, ['-e', program], { encoding: 'utf8' });
   expect(stderr).toBe('');
-  expect(stdout).toBe(
-    'Backup BinnacleCluster BinnacleImage CertificateAuthority Monitoring Reconciler',
-  );
+  expect(stdout).toBe('Backup BinnacleCluster BinnacleImage Monitoring Reconciler');
 });

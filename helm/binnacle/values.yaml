@@ -347,8 +347,7 @@ backup:
     # Key file to use instead of a Secret. The path is relative to cluster.yaml or, on Kubernetes,
     # under one of extraVolumeMounts.
     keyFile: ""
-  # Compress new backups, before any encryption. Binnacle 0.7 and earlier cannot restore a
-  # compressed backup. One of none, zstd.
+  # Compress new backups, before any encryption. One of none, zstd.
   compression: none
   # Verify each backup by restoring it into a temporary member and comparing it with the source.
   verify: true

@@ -201,19 +201,16 @@ describe.concurrent('volume expansion', () => {
   });
 });
 
-it('to the next version uses its image, and warns if the first chart’s tag is still set', async (test) => {
+it('to the next version uses its image', async (test) => {
   needsHelm(test);
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-next-'));
   try {
     cpSync(CHART, directory, { recursive: true });
     const file = join(directory, 'Chart.yaml');
     writeFileSync(file, readFileSync(file, 'utf8').replaceAll(VERSION, '99.0.0'));
-    const render = (image: Values) =>
-      helm(['template', 'x', directory], { image, extraDeploy: [NOTES] });
-    expect(await render({})).toContain('image: "localhost/binnacle:99.0.0"');
-    const said = await render({ tag: '0.1.0' });
-    expect(said).toContain('image: "localhost/binnacle:0.1.0"');
-    expect(said).toContain('image.tag: is still 0.1.0, but the chart is for version 99.0.0');
+    expect(await helm(['template', 'x', directory])).toContain(
+      'image: "localhost/binnacle:99.0.0"',
+    );
   } finally {
     rmSync(directory, { recursive: true });
   }
@@ -339,20 +336,5 @@ describe.concurrent('memory', () => {
     expect(memoryOf(installed)).toEqual(['4Gi', '512Mi']);
     const upgraded = await upgradeOf([setIn(installed)], { storage, resources: explicit });
     expect(memoryOf(upgraded)).toEqual(['2Gi', '256Mi']);
-  });
-
-  it('that an earlier chart raised is kept, with a warning, until the setting changes', async (test) => {
-    needsHelm(test);
-    const set = setIn(await template({ storage }));
-    let live: KubernetesObject = { ...set, metadata: { ...set.metadata, annotations: {} } };
-    for (const quota of ['8GiB', '16GiB']) {
-      const values = { storage: { ...storage, quota }, resources: explicit, extraDeploy: [NOTES] };
-      const objects = await upgradeOf([live], values);
-      expect(memoryOf(objects)).toEqual(['4Gi', '512Mi']);
-      expect(JSON.stringify(objects)).toContain('is 2Gi, but the members keep the 4Gi');
-      live = setIn(objects);
-    }
-    const resources = { limits: { memory: '2048Mi' } };
-    expect(memoryOf(await upgradeOf([live], { storage, resources }))).toEqual(['2048Mi', '512Mi']);
   });
 });

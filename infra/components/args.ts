@@ -693,10 +693,7 @@ export interface BackupArgs {
   retention?: RetentionArgs;
   /** Client-side encryption. */
   encryption?: EncryptionArgs;
-  /**
-   * Compress new backups, before any encryption. Binnacle 0.7 and earlier cannot restore a
-   * compressed backup. Default: none.
-   */
+  /** Compress new backups, before any encryption. Default: none. */
   compression?: Input<Compression>;
   /**
    * Verify each backup by restoring it into a temporary member and comparing it with the
@@ -868,10 +865,7 @@ export interface EncryptionArgs {
   keyFile?: Input<string>;
 }
 
-/**
- * Compress new backups, before any encryption. Binnacle 0.7 and earlier cannot restore a
- * compressed backup.
- */
+/** Compress new backups, before any encryption. */
 export const Compression = { none: 'none', zstd: 'zstd' } as const;
 export type Compression = (typeof Compression)[keyof typeof Compression];
 

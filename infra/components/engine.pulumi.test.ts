@@ -38,7 +38,7 @@ describe('a cluster with persistent volumes', () => {
     const before = manifests();
     const error = await up({ ...args, ...RESTART }).then(() => 'accepted', String);
     expect(error).toContain(reason);
-    if ('ResourceHook' in pulumi) expect(error).not.toContain('unrecognized resource type');
+    expect(error).not.toContain('unrecognized resource type');
     expect(manifests()).toEqual(before);
   });
 });

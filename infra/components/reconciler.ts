@@ -56,6 +56,7 @@ export class Reconciler extends pulumi.ComponentResource {
 
   constructor(name: string, args: ReconcilerArgs, opts?: pulumi.ComponentResourceOptions) {
     const given = settingsOf(args.cluster, args.namespace);
+    // Stored states have this type.
     const aliases = [{ type: 'binnacle:index:CertificateAuthority' }];
     super('binnacle:index:Reconciler', name, {}, pulumi.mergeOptions(opts, { aliases }));
     const settings = withClearNamespace(this, given, args.namespace);
@@ -69,7 +70,7 @@ export class Reconciler extends pulumi.ComponentResource {
 }
 
 /** @returns the component's outputs */
-export function declareReconciler(name: string, settings: Settings, parent: pulumi.Resource) {
+function declareReconciler(name: string, settings: Settings, parent: pulumi.Resource) {
   const { config, derive, from } = settings;
   const needed = declareAccess(name, 'reconcile', settings, reconcileAccess, parent);
   if (config.tls.issuer === 'cert-manager')

@@ -57,8 +57,6 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
       [ROLLOUT_GATE]: rolloutGateName(setup),
       ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
       ...(leaderZones.length > 0 && { [LEADER_ZONES]: leaderZones.join() }),
-      // Tells the chart that the memory is as configured (templates/_memory.tpl).
-      ...(quotaSteps(config) > 1 && { 'binnacle.dev/kept-memory': 'none' }),
     }),
     spec: {
       replicas: config.stopped ? 0 : config.members,

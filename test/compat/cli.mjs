@@ -11,7 +11,6 @@ const problems = new Set();
 let commands = 0;
 let flagCount = 0;
 const binnacle = (checkout, args) => [`${checkout}/node_modules/.bin/binnacle`, args, checkout];
-const kit = (checkout, args) => ['npm', ['run', '--silent', 'kit', '--', ...args], checkout];
 const run = ([file, args, cwd]) =>
   new Promise((done) => {
     execFile(file, args, { cwd, timeout: 120_000 }, (error, stdout, stderr) =>
@@ -112,19 +111,6 @@ for (const command of [
   );
 const bare = (names) => names.map((name) => ({ name }));
 add('up', () => compare('up', binnacle, ['up'], bare(['detach', 'status', 'json', 'stop'])));
-const withValue = (names) => names.map((name) => ({ name, given: 'x' }));
-for (const command of ['up', 'status', 'scale', 'rotate', 'backup', 'restore', 'down'])
-  add(`kit ${command}`, () =>
-    compare(
-      `npm run kit -- ${command}`,
-      kit,
-      [command],
-      [
-        ...bare(['plan', 'yes']),
-        ...withValue(['target', 'engine', 'stack', 'config', 'backup', 'time', 'revision']),
-      ],
-    ),
-  );
 // The server also accepts etcd flags that its help omits.
 const specs = ['server-flags', 'config', 'server/config', 'server'].map(
   (at) => `${old}/node/src/${at}/flag-specs.ts`,

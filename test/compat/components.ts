@@ -3,7 +3,7 @@ import * as pulumi from '@pulumi/pulumi';
 import {
   Backup,
   BinnacleCluster,
-  CertificateAuthority,
+  Reconciler,
   DestinationKind,
   Monitoring,
   readClientCredentials,
@@ -59,7 +59,7 @@ const cluster: ClusterArgs = {
 const args: BinnacleClusterArgs = { ...cluster, namespace: pulumi.output('shop') };
 const store = new BinnacleCluster('store', args, { protect: true });
 const credentials: pulumi.Output<ClientCredentials> = readClientCredentials('client', store);
-const authority = new CertificateAuthority('ca', { namespace: 'shop', cluster });
+const authority = new Reconciler('ca', { namespace: 'shop', cluster });
 const backup = new Backup('backup', { namespace: 'shop', cluster });
 const monitoring = new Monitoring('monitoring', { namespace: 'shop', cluster });
 const texts: pulumi.Output<string>[] = [

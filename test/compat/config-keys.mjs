@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { isKnownBreak } from './known-breaks.mjs';
 
 const [checkout] = process.argv.slice(2);
-const require = createRequire(`${checkout}/infra/config.ts`);
+const require = createRequire(`${checkout}/package.json`);
 const lines = new Set();
 function walk(path, schema = {}) {
   if (
@@ -28,7 +28,9 @@ function walk(path, schema = {}) {
     walk(path, each);
 }
 walk('chart', JSON.parse(fs.readFileSync(`${checkout}/helm/binnacle/values.schema.json`, 'utf8')));
-const { clusterShape } = await import(pathToFileURL(`${checkout}/infra/config.ts`));
+const { clusterShape } = await import(
+  pathToFileURL(`${checkout}/node/src/cluster-config/shape.ts`)
+);
 walk(
   'cluster.yaml',
   require('zod').z.toJSONSchema(clusterShape, { io: 'input', unrepresentable: 'any' }),

@@ -37,7 +37,7 @@ names() {
     note "checked by name and type alone, since client.ts does not use them:" $unused
   scripts() {
     node -p 'Object.keys(require(process.argv[1]).scripts)
-      .filter((s) => /^(start|stop|status|image|kit|build:infra)$/.test(s))
+      .filter((s) => /^(start|stop|status|image|build:infra)$/.test(s))
       .sort().join("\n")' "$1/package.json"
   }
   entries() {

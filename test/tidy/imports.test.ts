@@ -241,7 +241,6 @@ const TEST_HELPERS = /^(node\/src\/platform\/testing|test\/support)\//;
 /** Entry points, which no file imports statically. */
 const ENTRIES = new Map([
   ['images/binnacle/local-commands.ts', 'images/bundle.ts, by path'],
-  ['infra/config.ts', 'test/compat/config-keys.mjs, by path'],
   ['node/proto/generate.ts', 'npm run generate'],
   ['node/reference/generate.ts', 'npm run generate'],
   [

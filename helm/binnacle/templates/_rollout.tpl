@@ -58,27 +58,6 @@ again. A release without Jobs has one gate, so that nothing needs pruning.
 {{- end }}
 {{- end }}
 
-{{- /*
-Not empty when server-side apply (Helm 4) would reject the partition: members of 0.2 still own that
-field after they have lifted a hold. They guard this one upgrade as before, and the new members set
-the partition.
-*/}}
-{{- define "binnacle.isPartitionTaken" -}}
-{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace
-      (include "binnacle.fullname" .) | default dict }}
-{{- $isApplied := false }}
-{{- $isOwned := false }}
-{{- range dig "metadata" "managedFields" list $live }}
-{{- if eq .operation "Apply" }}{{ $isApplied = true }}{{ end }}
-{{- if and (eq .manager "binnacle") (dig "fieldsV1" "f:spec" "f:updateStrategy" "" .) }}
-{{- $isOwned = true }}
-{{- end }}
-{{- end }}
-{{- $isHeld := eq (dig "spec" "updateStrategy" "rollingUpdate" "partition" 0 $live | int) 1000 }}
-{{- $hasGate := dig "metadata" "annotations" "binnacle.dev/rollout-gate" "" $live }}
-{{- if and $isApplied $isOwned (not $isHeld) (not $hasGate) }}true{{ end }}
-{{- end }}
-
 {{- define "binnacle.statefulSetAnnotations" -}}
 {{- $name := include "binnacle.fullname" . }}
 {{- $secrets := list }}
@@ -95,10 +74,6 @@ secrets.exclude.reloader.stakater.com/reload: {{ join "," $secrets }},{{ $name }
 binnacle.dev/rollout-gate: {{ include "binnacle.rolloutGate" . | quote }}
 {{- with include "binnacle.commonMetadata" . }}
 binnacle.dev/common-metadata: {{ toJson . }}
-{{- end }}
-{{- $kept := include "binnacle.keptMemory" . | fromJson }}
-{{- if or $kept (ne (include "binnacle.quotaSteps" (list . 4)) "1") }}
-binnacle.dev/kept-memory: {{ keys $kept | sortAlpha | join "," | default "none" }}
 {{- end }}
 {{- with (index .Values "binnacle.found").adoptedSize }}
 binnacle.dev/adopted-size: {{ quote . }}

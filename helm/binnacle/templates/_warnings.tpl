@@ -42,14 +42,9 @@ Warnings for valid but risky settings. Mirrors warningsOf in node/src/cluster-co
       "storage.class: %s is ignored, because the member volumes use %s; raise storage.generation to replace them"
       $storage.class ($used | default "no class")) }}
 {{- end }}
-{{- $kept := include "binnacle.keptMemory" . | fromJson }}
 {{- $auto := include "binnacle.autoMemory" (include "binnacle.quotaSteps" (list . 4)) | fromJson }}
 {{- range $kind, $usual := include "binnacle.autoMemory" 1 | fromJson }}
-{{- if hasKey $kept $kind }}
-{{- $found = append $found (printf
-      "resources.%s.memory: is %s, but the members keep the %s that an earlier chart gave them; set it to auto, or to %s for exactly that amount"
-      $kind $usual (get $kept $kind) (eq $kind "limits" | ternary "2048Mi" "0.25Gi")) }}
-{{- else if and
+{{- if and
       (eq (toString (get $.Values.resources $kind).memory) $usual)
       (ne $usual (get $auto $kind)) }}
 {{- $found = append $found (printf
@@ -131,12 +126,6 @@ Warnings for valid but risky settings. Mirrors warningsOf in node/src/cluster-co
 {{- if and (eq $tag "latest") (not .Values.image.digest) }}
 {{- $found = append $found
       "image.tag: latest can point to a different image at any time; use a version or a digest" }}
-{{- end }}
-{{- /* Chart 0.1.0 set image.tag in values.yaml, and --reuse-values carries it forward. */}}
-{{- if and (eq $tag "0.1.0") (ne .Chart.AppVersion "0.1.0") (not .Values.image.digest) }}
-{{- $found = append $found (printf
-      "image.tag: is still 0.1.0, but the chart is for version %s; unless that is intended, add --set image.tag="
-      .Chart.AppVersion) }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}

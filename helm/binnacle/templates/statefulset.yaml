@@ -10,14 +10,12 @@ spec:
   serviceName: {{ include "binnacle.headless" . | quote }}
   podManagementPolicy: Parallel
   minReadySeconds: 2
-  {{- if not (include "binnacle.isPartitionTaken" .) }}
   # This partition stops the controller from replacing pods. The leader lowers it one pod at a time,
   # while all members are voting.
   updateStrategy:
     type: RollingUpdate
     rollingUpdate:
       partition: 1000
-  {{- end }}
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain

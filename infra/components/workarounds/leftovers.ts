@@ -13,7 +13,6 @@ import { withKubectl } from './connection.ts';
 import { STORAGE_LABEL } from './existing.ts';
 import { isPlugin } from './host.ts';
 import { knownValue } from './known-value.ts';
-import { supportsHooks } from './old-sdk.ts';
 
 const OWNER = 'binnacle.dev/owner';
 const INSTANCE = 'app.kubernetes.io/instance';
@@ -33,7 +32,7 @@ const hookCounts = new WeakMap<object, number>();
  */
 export function leftoverHooks(account: () => pulumi.Resource): pulumi.CustomResourceOptions {
   const monitor = pulumi.runtime.getMonitor();
-  if (monitor === undefined || !supportsHooks()) return {};
+  if (monitor === undefined || pulumi.runtime.getEngine() === undefined) return {};
   const number = (hookCounts.get(monitor) ?? 0) + 1;
   hookCounts.set(monitor, number);
   // An update can run several plugins, which share no counter. The name may change, because the

@@ -1,9 +1,9 @@
 // Throwing does not stop an inline program of the Automation API once it has registered resources:
 // Pulumi hangs, or deletes the resources that are still waiting. This stops a deployment safely.
 import * as pulumi from '@pulumi/pulumi';
+import * as state from '@pulumi/pulumi/runtime/state.js';
 import { currentUpdate } from './host.ts';
 import { knownValue } from './known-value.ts';
-import { stopWithoutHooks, supportsHooks } from './old-sdk.ts';
 
 const stops = new WeakMap<object, Promise<never>>();
 
@@ -11,8 +11,7 @@ const stops = new WeakMap<object, Promise<never>>();
 export function stopDeployment(reason: string): Promise<never> {
   const update = currentUpdate();
   if (update === undefined || pulumi.runtime.getEngine() === undefined) throw rejection(reason);
-  if (!stops.has(update))
-    stops.set(update, supportsHooks() ? failHook(reason) : stopWithoutHooks(rejection(reason)));
+  if (!stops.has(update)) stops.set(update, failHook(reason));
   return stops.get(update)!;
 }
 
@@ -27,7 +26,18 @@ async function failHook(reason: string): Promise<never> {
     new pulumi.ComponentResource('binnacle:index:Checks', 'checks', {}, options).urn,
   );
   // With --continue-on-error, a failed hook does not stop the engine.
-  return stopWithoutHooks(error);
+  return stopEngine(error);
+}
+
+/** @throws `error` under the CLI, where that is enough */
+async function stopEngine(error: Error): Promise<never> {
+  // The SDK's types omit its internals.
+  const isInline = (state as { getLocalStore?: () => unknown }).getLocalStore?.() !== undefined;
+  if (!isInline) throw error;
+  await pulumi.log.error(error.message);
+  // The engine stops at a resource of an unknown type.
+  new (class extends pulumi.CustomResource {})('pulumi:pulumi:Rejected', 'checks');
+  return new Promise<never>(() => undefined);
 }
 
 /**

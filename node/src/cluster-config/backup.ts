@@ -161,9 +161,7 @@ export const backup = section({
   encryption: encryption.prefault({}).describe('Client-side encryption.'),
   compression: choice('Compression', ['none', 'zstd'])
     .default('none')
-    .describe(
-      'Compress new backups, before any encryption. Binnacle 0.7 and earlier cannot restore a compressed backup.',
-    ),
+    .describe('Compress new backups, before any encryption.'),
   verify: flag()
     .meta(structural)
     .default(true)
