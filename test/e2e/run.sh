@@ -16,8 +16,10 @@ done
 
 test/conformance/build-oracles.sh any-helm writer etcdctl etcd-last-release \
   ${REPETITIONS:+helm4 argo versitygw}
+releases=$(grep -oE '[0-9a-f]{8}' test/e2e/cluster/releases.ts)
+[ -n "${REPETITIONS:-}" ] || releases=$(head -n 1 <<<"$releases")
+xargs -n 1 test/compat/install.sh <<<"$releases" >/dev/null
 if [ -n "${REPETITIONS:-}" ]; then
-  grep -oE '[0-9a-f]{8}' test/e2e/cluster/releases.ts | xargs -n 1 test/compat/install.sh >/dev/null
   test/conformance/cert-manager/build.sh
   .ci/with-tools --install network-policies || [ $? = 3 ]
   node/bin/node -e 'await (await import("./test/clients/drivers.ts")).installDrivers()'
@@ -29,7 +31,6 @@ mkdir -p "$cache/e2e"
 export KUBECONFIG=$cache/e2e/kubeconfig
 export PATH=$PWD/node_modules/.bin:$PATH:$cache/docker-registry/usr/bin E2E=1
 if [ "${1:-}" = --times ]; then
-  test/compat/install.sh "$(sed -n '1s/ .*//p' test/compat/releases.txt)" >/dev/null
   exec .ci/with-tools node test/e2e/deployment-times.ts
 fi
 # Most files have scenarios only with --all, so Vitest itself must accept a run without tests.

@@ -52,7 +52,7 @@ export class Namespace extends Kubectl implements AsyncDisposable {
       '--clusterrole=admin',
       `--serviceaccount=${this.namespace}:tenant`,
     );
-    await this.logIn('user');
+    await this.#logIn();
   }
 
   /** Applies an object of the core API, with the required label. */
@@ -60,10 +60,9 @@ export class Namespace extends Kubectl implements AsyncDisposable {
     return this.apply(coreObject(kind, name, body, TEAM));
   }
 
-  async logIn(role: 'user' | 'administrator'): Promise<void> {
+  async #logIn(): Promise<void> {
     const { KUBECONFIG } = this.env;
-    if (role === 'administrator' || this.#needsAdministrator)
-      return this.writeKubeconfig(KUBECONFIG);
+    if (this.#needsAdministrator) return this.writeKubeconfig(KUBECONFIG);
     await this.writeKubeconfig(
       KUBECONFIG,
       await this.run('create', 'token', 'tenant', '--duration=4h'),

@@ -16,7 +16,7 @@ import { repositoryDirectory } from '../../support/paths.ts';
 import { Background, type RunOptions } from '../../support/process.ts';
 import { KIND_CLUSTER } from '../cluster/kind.ts';
 import type { Namespace } from '../cluster/namespace.ts';
-import { isBefore, RELEASES, rootOf, type Version } from '../cluster/releases.ts';
+import { RELEASES, rootOf, type Version } from '../cluster/releases.ts';
 import { print } from '../commands.ts';
 import { Checkout, STACK } from './checkout.ts';
 import type { Config, Installer } from './installer.ts';
@@ -86,8 +86,6 @@ export class Pulumi implements Installer {
     const { namespace } = this.#namespace;
     const settings: Record<string, unknown> = {
       ...config,
-      // Until 0.7.0, only the chart had this key.
-      ...(isBefore(version, '0.7.0') && { commonLabels: undefined }),
       namespace,
       context: `kind-${KIND_CLUSTER}`,
     };

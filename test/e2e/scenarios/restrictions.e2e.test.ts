@@ -9,34 +9,10 @@ import { ConnectionLog } from '../cluster/connections.ts';
 import { enforceNetworkPolicies, startOutsider } from '../cluster/enforcement.ts';
 import { cluster } from '../cluster/kind.ts';
 import type { Namespace } from '../cluster/namespace.ts';
-import { admissionPolicy, LABEL_REQUIRED, writesOf } from '../cluster/policies.ts';
+import { admissionPolicy, writesOf } from '../cluster/policies.ts';
 import { until } from '../commands.ts';
 import { scenario } from '../scenario.ts';
 import { archiveInS3, backUp, rotateCa } from '../store/operations.ts';
-
-scenario(
-  'find the faults of 0.6.0: the tenant, the label and the diff',
-  { all: ['helm'] },
-  async (db) => {
-    const { namespace, installer } = db;
-    await db.useVersion('0.6.0');
-    await db.configure({ members: 1 });
-    await namespace.logIn('user');
-    await assert.rejects(
-      installer.deploy(),
-      /attempting to grant RBAC permissions not currently held/,
-    );
-
-    await namespace.logIn('administrator');
-    await namespace.requireLabel(true);
-    await installer.upgrade();
-    await until('the rejected object', async () =>
-      (await namespace.run('logs', 'deployment/binnacle-reconciler')).includes(LABEL_REQUIRED),
-    );
-
-    await assert.rejects(installer.assertNoDiff(), assert.AssertionError);
-  },
-);
 
 const CONTAINER_RULES = {
   probes: 'has(c.livenessProbe) && has(c.readinessProbe)',

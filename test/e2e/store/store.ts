@@ -6,7 +6,7 @@ import { commandsOf, runInTerminal, withValues } from '../../support/manual.ts';
 import { imageTag } from '../cluster/images.ts';
 import type { Namespace } from '../cluster/namespace.ts';
 import { TEAM } from '../cluster/policies.ts';
-import { isBefore, type Version } from '../cluster/releases.ts';
+import type { Version } from '../cluster/releases.ts';
 import { attempt, print, until } from '../commands.ts';
 import type { Config, Installer } from '../installers/installer.ts';
 import { Bystander } from './bystander.ts';
@@ -66,9 +66,7 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
 
   /** Selects the chart, program and image of the next deployments. */
   async useVersion(version: Version): Promise<void> {
-    // Old releases do not label what they create at run time, and 0.6.0 needs an administrator.
-    await this.namespace.requireLabel(version === 'current' && this.#version !== '0.6.0');
-    await this.namespace.logIn(version === '0.6.0' ? 'administrator' : 'user');
+    await this.namespace.requireLabel(true);
     this.#version = version;
     this.config = {
       ...this.config,
@@ -81,12 +79,8 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
     if (this.#version === undefined) await this.useVersion('current');
     this.config = merged(this.config, change);
     const version = this.#version!;
-    // Earlier releases need these settings, where they have them, to keep the bystanders connected.
-    const isFrom = (first: string) => !isBefore(version, first) && isBefore(version, '0.10.0');
-    const tls = {
-      ...(isFrom('0.6.0') && { oldCaIdleMinutes: 60 }),
-      ...(isFrom('0.7.0') && { rotateInBackground: true }),
-    };
+    // Earlier releases need these settings to keep the bystanders connected.
+    const tls = version === 'current' ? {} : { oldCaIdleMinutes: 60, rotateInBackground: true };
     await this.installer.configure(merged({ tls }, this.config), version);
   }
 
@@ -117,7 +111,6 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
   async changeVersion(version: Version, change: Config = {}, effects?: Effects): Promise<void> {
     await this.useVersion(version);
     await this.change(change, effects);
-    await this.namespace.requireLabel(version === 'current');
   }
 
   /** Waits until the status reports that the configuration is applied, which must then be true. */
