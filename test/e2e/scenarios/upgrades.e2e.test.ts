@@ -15,7 +15,7 @@ const SETTINGS = {
 
 scenario(
   'reject a rolling upgrade of 0.7.0, and upgrade it while it is stopped',
-  { always: ['helm', 'pulumi'] },
+  { all: ['helm', 'pulumi'] },
   async (db) => {
     const { namespace, installer } = db;
     await db.useVersion('0.7.0');
@@ -51,7 +51,7 @@ scenario(
 
 scenario(
   "adopt a cluster of the kit's kubectl engine",
-  { always: ['helm'], needsAdministrator: true },
+  { all: ['helm'], needsAdministrator: true },
   async (db) => {
     const { namespace, installer: helm } = db;
     const file = join(namespace.directory, 'cluster.yaml');
@@ -79,7 +79,7 @@ scenario(
 
 scenario(
   "adopt a cluster of the kit's Pulumi engine",
-  { always: ['pulumi'], needsAdministrator: true },
+  { all: ['pulumi'], needsAdministrator: true },
   async (db) => {
     const up = 'cd ..; npm run kit -- up --yes --target=kubernetes --engine=pulumi --stack=kind';
     await db.useVersion('0.9.0');
