@@ -20,38 +20,109 @@ function workersThatFit(): number {
 }
 
 /**
+ * Integration files in which even one case takes too long for the default run. They run only with
+ * `.ci/run --all`. Prefer `variants`, which keeps the first case in the default run.
+ */
+export const FULL_RUN_FILES = [
+  'node/src/cli/bitnami/root-password',
+  'node/src/local/clients',
+  'test/chaos/advice/availability',
+  'test/chaos/advice/data',
+  'test/chaos/advice/whole-cluster',
+  'test/chaos/counter',
+  'test/chaos/preferred-leader',
+  'test/chaos/slow-disk',
+  'test/console/etcd',
+  'test/console/large',
+  'test/console/no-quorum',
+  'test/integration/backup/compression-stores',
+  'test/integration/backup/long-listing',
+  'test/integration/backup/restorable',
+  'test/integration/backup/s3',
+  'test/integration/backup/secondary',
+  'test/integration/backup/write-once-failures',
+  'test/integration/cli/parity',
+  'test/integration/client/restored-locks',
+  'test/integration/cluster/call-endings',
+  'test/integration/cluster/checkpoint',
+  'test/integration/cluster/limits',
+  'test/integration/cluster/membership',
+  'test/integration/cluster/usage',
+  'test/integration/corruption/bit-flips',
+  'test/integration/corruption/diverged',
+  'test/integration/corruption/mixed',
+  'test/integration/corruption/no-keys',
+  'test/integration/corruption/partial-restore',
+  'test/integration/corruption/restore-damaged',
+  'test/integration/kubeadm/backups',
+  'test/integration/kubeadm/lost-nodes',
+  'test/integration/kubeadm/member',
+  'test/integration/kubeadm/salvage',
+  'test/integration/limits/budgets',
+  'test/integration/limits/operators',
+  'test/integration/local/operations',
+  'test/integration/migration/flags',
+  'test/integration/pods/certificates',
+  'test/integration/pods/corruption',
+  'test/integration/pods/orders',
+  'test/integration/pods/space',
+  'test/integration/process/tools',
+  'test/integration/tls/certificate-parity',
+  'test/integration/tls/rotation',
+].map((name) => `${name}.integration.test.ts`);
+
+const ROOTS = '{node/src,images,infra,test}/**';
+const OMITTED = ['**/node_modules/**', ...(process.env['REPETITIONS'] ? [] : FULL_RUN_FILES)];
+
+/** Integration files that keep two cores busy, or need them to be free. */
+const ALONE = [
+  'test/chaos/!(progress).integration.test.ts',
+  'test/chaos/mixed/*.integration.test.ts',
+  'test/console/!(import).integration.test.ts',
+];
+
+/**
  * NAME.TIER.test.ts belongs to that tier, and any other test file to `unit`. See test/README.md.
  */
-const TIERS = {
+const PROJECTS = {
   unit: {
+    include: [`${ROOTS}/*.test.ts`],
+    exclude: [...OMITTED, '**/*.{slow,integration,e2e}.test.ts'],
     // Sharing processes halves the run time, most of which is spent loading modules.
     isolate: false,
     maxWorkers: workersThatFit(),
     // Node.js runs the sources itself, so the workers do not wait for one Vite to transform them.
     experimental: { viteModuleRunner: false, nodeLoader: false },
   },
-  // No deadlines, so that CI can run them at idle priority.
-  slow: { isolate: false, maxWorkers: 2, testTimeout: 3_600_000, hookTimeout: 3_600_000 },
+  slow: {
+    include: [`${ROOTS}/*.slow.test.ts`],
+    isolate: false,
+    maxWorkers: 2,
+    // No deadlines, so that CI can run them at idle priority.
+    testTimeout: 3_600_000,
+    hookTimeout: 3_600_000,
+  },
   // They mostly wait for members to start or time out.
-  integration: { maxWorkers: 3 },
-  // Each keeps two cores busy, or needs them to be free.
-  serial: { maxWorkers: 1 },
-  extra: { maxWorkers: 1 },
-  pulumi: { maxWorkers: 1, testTimeout: 600_000 },
-  // They share one kind cluster, and need the environment of `npm run test:e2e`.
+  integration: {
+    include: [`${ROOTS}/*.integration.test.ts`],
+    exclude: [...OMITTED, ...ALONE],
+    maxWorkers: 3,
+  },
+  // Vitest sets the number of workers only for a whole project.
+  'integration:alone': { include: ALONE, maxWorkers: 1 },
+  // `npm run test:e2e` sets E2E for the files that share a kind cluster. The others need only
+  // Pulumi's engine.
   e2e: process.env['E2E']
     ? {
+        include: ['test/**/*.e2e.test.ts'],
         isolate: false,
         maxWorkers: 1,
         maxConcurrency: 2,
         testTimeout: 1_800_000,
         globalSetup: './test/e2e/cluster/kind.ts',
       }
-    : { include: [] },
+    : { include: ['infra/**/*.e2e.test.ts'], maxWorkers: 1, testTimeout: 600_000 },
 };
-
-const ROOTS = '{node/src,images,infra,test}/**';
-const suffixed = `**/*.{${Object.keys(TIERS).slice(1).join(',')}}.test.ts`;
 
 export default defineConfig({
   resolve: { alias: sdk ? { '@pulumi': `${sdk}/node_modules/@pulumi` } : {} },
@@ -63,13 +134,12 @@ export default defineConfig({
     setupFiles: './test/tidy/setup.ts',
     // In this order, the output ends with the result.
     reporters: ['./test/tidy/skipped-reporter.ts', 'default'],
-    projects: Object.entries(TIERS).map(([name, options], groupOrder) => ({
+    projects: Object.entries(PROJECTS).map(([name, options], groupOrder) => ({
       extends: true,
       test: {
         name,
-        include: [name === 'unit' ? `${ROOTS}/*.test.ts` : `${ROOTS}/*.${name}.test.ts`],
-        exclude: ['**/node_modules/**', ...(name === 'unit' ? [suffixed] : [])],
-        // One tier at a time.
+        exclude: OMITTED,
+        // One project at a time.
         sequence: { groupOrder },
         ...options,
       },

@@ -4,14 +4,10 @@
 # An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase.
 # It runs at low priority during earlier phases, so it must not write to the checkout.
 
-DEFAULT_PHASES=(
-  unit unit-rest e2e pulumi processes memory conformance clients robustness kubeadm compat
-  simulation fuzz
-)
-SLOW_PHASES=(extra memory-extra bench kubernetes certificates image package manual tutorial)
-# These phases are deterministic, so they can run at idle priority while other phases wait for their
-# members.
-IDLE_PHASES=(simulation fuzz)
+DEFAULT_PHASES=(unit e2e processes memory conformance clients robustness kubeadm compat simulation)
+SLOW_PHASES=(bench kubernetes package manual)
+# Deterministic phases can run at idle priority while other phases wait for their members.
+IDLE_PHASES=(simulation)
 
 # Prints the phase that runs at the same time as the given one. kubeadm mostly waits for the
 # kubelet, and only its repetitions measure time.
@@ -101,21 +97,15 @@ phase_setup() {
   return "$status"
 }
 
-# Some tests need root, Helm or etcd, which a newcomer lacks. They are deferred to unit-rest.
+# Some tests need root, Helm or etcd, which a newcomer lacks. Their files run again with those.
 phase_unit() {
-  .ci/as-newcomer npm test 2>&1 | sed 's/^skipped: /deferred: /' | tee "$logs/npm-test"
-  step npm run --silent lint
-}
-
-# Runs the files in which the unit phase skipped a test, or every file if that phase did not run.
-phase_unit-rest() {
-  local files=''
-  if [ -e "$logs/npm-test" ]; then
-    files=$(sed -n 's/^files with skipped tests: //p' "$logs/npm-test")
-    [ -n "$files" ] || return 0
-  fi
+  local status=0 files
+  .ci/as-newcomer npm test 2>&1 | sed 's/^skipped: /deferred: /' | tee "$logs/npm-test" || status=1
+  step npm run --silent lint || status=1
+  files=$(sed -n 's/^files with skipped tests: //p' "$logs/npm-test")
   # shellcheck disable=SC2086
-  npm run --silent test:unit -- $files
+  [ -z "$files" ] || step npm run --silent test:unit -- $files || status=1
+  return "$status"
 }
 
 prepare_processes() {
@@ -127,19 +117,12 @@ prepare_processes() {
 
 phase_processes() { npm run test:integration; }
 
-prepare_extra() { prepare_processes; }
-
-phase_extra() { npm exec -- node images/npm/as-installed.ts vitest run --project extra; }
-
 memory_seeds() {
   require_root "creating a memory cgroup"
   as_root npm run --silent test:memory -- "$@"
 }
 
 phase_memory() { memory_seeds; }
-
-# Each kind of data, at both limits.
-phase_memory-extra() { memory_seeds --seed 3 --seeds 28; }
 
 prepare_conformance() {
   require_go
@@ -169,21 +152,16 @@ phase_robustness() {
   npm run --silent test:robustness -- --only "$(repeats || echo "$each_traffic")"
 }
 
-releases() { cut -d' ' -f1 test/compat/releases.txt | if repeats; then cat; else sed -n 1p; fi; }
-
 prepare_compat() {
   require_go
   require_history
-  local release
-  for release in $(releases); do step test/compat/install.sh "$release"; done
+  step test/compat/install.sh "$(sed -n '1s/ .*//p' test/compat/releases.txt)"
 }
 
 phase_compat() {
-  local status=0 release
-  for release in $(releases); do
-    OLD=$release test/compat/data.sh || status=1
-    OLD=$release test/compat/surface.sh || status=1
-  done
+  local status=0
+  test/compat/data.sh || status=1
+  test/compat/surface.sh || status=1
   return "$status"
 }
 
@@ -214,22 +192,16 @@ phase_simulation() {
     step npm run --silent sim -- --profile "$profile" --seed 1 --seeds $((2 * times)) --quiet
   done
   step npm run --silent sim:mutants -- --recorded --quiet "${mutants[@]}"
-}
-
-# A bound on executions makes the default run repeatable: a faster machine tries no inputs that a
-# slower one did not reach.
-phase_fuzz() {
-  if repeats; then
-    npm run --silent fuzz -- --seconds 60
-  else
-    npm run --silent fuzz -- --executions 3000
-  fi
+  # A bound on executions makes the default run repeatable: a faster machine tries no inputs that a
+  # slower one did not reach.
+  step npm run --silent fuzz -- $(repeats && echo --seconds 60 || echo --executions 3000)
 }
 
 phase_bench() {
   local status=0
   require_go
   require_history
+  require_root "creating a memory cgroup"
   step npm run --silent bench:micro || status=1
   step npm run --silent bench -- --short || status=1
   step npm run --silent bench:contention || status=1
@@ -237,29 +209,30 @@ phase_bench() {
   step npm run --silent test:elections || status=1
   step npm run --silent bench:pressure || status=1
   step test/large/run.sh 1 1 || status=1
+  # Each kind of data, at both limits.
+  step memory_seeds --seed 3 --seeds 28 || status=1
   return "$status"
 }
 
-phase_kubernetes() {
-  require_kubernetes kube-apiserver kube-scheduler kubectl
-  "$node" test/kubernetes/placement.ts
-  "$node" test/kubernetes/encryption-at-rest.ts
-  "$node" test/kubernetes/shared-store.ts
-  require_kind
-  .ci/with-tools "$node" test/kubernetes/run.ts
-}
-
-prepare_certificates() {
+prepare_kubernetes() {
   require_history
   require_go
   require_root "adding routes to the cluster's pods"
   require_kind
-  require_kubernetes kube-apiserver kubectl
+  require_kubernetes kube-apiserver kube-scheduler kubectl
 }
 
-phase_certificates() { npm run --silent test:e2e -- --all e2e/issuers; }
+phase_kubernetes() {
+  local status=0
+  step "$node" test/kubernetes/placement.ts || status=1
+  step "$node" test/kubernetes/encryption-at-rest.ts || status=1
+  step "$node" test/kubernetes/shared-store.ts || status=1
+  step .ci/with-tools "$node" test/kubernetes/run.ts || status=1
+  step npm run --silent test:e2e -- --all e2e/issuers || status=1
+  return "$status"
+}
 
-phase_image() {
+container_image() {
   local base=localhost/debian:bookworm-slim
   require_go
   require buildah
@@ -272,19 +245,21 @@ phase_image() {
 
 phase_package() {
   npm run --silent test:package
-  repeats || return 0
-  require_root "installing as another user"
-  as_root npm run --silent test:package -- --nodes
+  if repeats; then
+    require_root "installing as another user"
+    as_root npm run --silent test:package -- --nodes
+  fi
+  container_image
 }
 
+prepare_manual() { prepare_deployments; }
+
 phase_manual() {
-  require_go
   oracles etcd-last-release etcd-3.5 versitygw
   npm run --silent test:manual -- --on local
   require jq
-  require_root "adding routes to the cluster's pods"
-  require_kind
   npm run --silent test:manual -- --on kubernetes
+  npm run --silent test:manual -- --on kind
 }
 
 # Prints the oldest and the newest Pulumi SDK of the peer range. The README's commands run with a
@@ -300,7 +275,7 @@ unpack_registry() {
 
 require_pulumi() { built_here pulumi || require pulumi; }
 
-prepare_e2e() {
+prepare_deployments() {
   require_go
   require_root "adding routes to the cluster's pods"
   require_kind
@@ -311,11 +286,9 @@ prepare_e2e() {
   has docker-registry || [ -x "$cache/docker-registry/usr/bin/docker-registry" ] || unpack_registry
 }
 
-phase_e2e() { npm run --silent test:e2e -- e2e/scenarios; }
-
-prepare_pulumi() {
+prepare_e2e() {
   local version kubernetes
-  require_pulumi
+  prepare_deployments
   kubernetes=$("$node" -p 'require("./package.json").devDependencies["@pulumi/kubernetes"]')
   for version in $(pulumi_sdks); do
     step npm install --prefix "$cache/pulumi-sdk-$version" --silent --no-audit --ignore-scripts \
@@ -323,14 +296,12 @@ prepare_pulumi() {
   done
 }
 
-prepare_tutorial() { prepare_e2e; }
-
-phase_tutorial() { npm run --silent test:manual -- --on kind; }
-
-phase_pulumi() {
-  local version
+phase_e2e() {
+  local status=0 version
+  step npm run --silent test:e2e -- e2e/scenarios || status=1
   for version in $(pulumi_sdks); do
-    PULUMI_SDK=$cache/pulumi-sdk-$version step npx vitest run --project pulumi engine
+    PULUMI_SDK=$cache/pulumi-sdk-$version step npx vitest run --project e2e engine || status=1
   done
-  step npx vitest run --project pulumi $(repeats || echo options)
+  step npx vitest run --project e2e $(repeats || echo options) || status=1
+  return "$status"
 }

@@ -47,30 +47,24 @@ jobs:
       fail-fast: false
       matrix:
         phases:
-          - unit unit-rest simulation fuzz
+          - unit simulation
           - processes
           - memory
-          - extra
-          - memory-extra
           - conformance robustness
           - clients
           - compat package
-          - e2e pulumi
+          - e2e
           - kubeadm
           - manual
-          - tutorial
-          - kubernetes image
-          - certificates
+          - kubernetes
           - bench
-        # They measure time on a shared runner, so they must not hold up a change or a release.
+        # It measures time on a shared runner, so it must not hold up a change or a release.
         exclude:
           - phases: ${{ github.event_name != 'schedule' && 'bench' || '' }}
-          - phases: ${{ github.event_name != 'schedule' && 'extra' || '' }}
-          - phases: ${{ github.event_name != 'schedule' && 'memory-extra' || '' }}
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
-          # The compat phase installs released versions from the history.
+          # The compat phase installs the last release from the history.
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
@@ -81,9 +75,9 @@ jobs:
           go-version-file: test/conformance/go.mod
           cache-dependency-path: test/conformance/**/go.sum
       # The e2e phase runs the README's commands, here with Pulumi's own plugins.
-      - if: matrix.phases == 'e2e pulumi' || matrix.phases == 'tutorial'
+      - if: matrix.phases == 'e2e' || matrix.phases == 'manual'
         uses: pulumi/actions@8582a9e8cc630786854029b4e09281acd6794b58 # v6.6.1
-      - if: matrix.phases == 'e2e pulumi' || matrix.phases == 'tutorial'
+      - if: matrix.phases == 'e2e' || matrix.phases == 'manual'
         run: sudo apt-get update -qq
       - name: Install the control plane
         run: |

@@ -4,7 +4,7 @@ const PULUMI = "needs Pulumi's engine, Docker and a registry";
 
 /** By reason: whole blocks. */
 export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
-  [`${PULUMI}; the pulumi phase runs the README's commands for kind, scaling and the CA`]: [
+  [`${PULUMI}; the e2e phase runs the README's commands for kind, scaling and the CA`]: [
     'README#deploy-scale-and-rotate-certificates',
     'README#deploy-scale-and-rotate-certificates/3',
     'README#deploy-scale-and-rotate-certificates/4',
@@ -35,7 +35,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'certificates#use-cert-manager-or-your-own-certificates',
     'certificates#use-cert-manager-or-your-own-certificates/2',
   ],
-  "needs APISIX's chart and a chart registry; infra/chart/parents.serial.test.ts renders the subchart":
+  "needs APISIX's chart and a chart registry; infra/chart/parents.integration.test.ts renders the subchart":
     [
       'migrate-from-bitnami#replace-bitnamis-etcd-as-a-subchart',
       'migrate-from-bitnami#replace-bitnamis-etcd-as-a-subchart/2',
@@ -55,9 +55,8 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'disaster-recovery#replace-a-member',
     'disaster-recovery#recover-from-quorum-loss',
   ],
-  'needs a control plane node; test/integration/kubeadm/salvage.extra.test.ts runs the block': [
-    'data-corruption#salvage-on-a-kubeadm-node',
-  ],
+  'needs a control plane node; test/integration/kubeadm/salvage.integration.test.ts runs the block':
+    ['data-corruption#salvage-on-a-kubeadm-node'],
 };
 
 /** Single lines of the other blocks, by a pattern. */

@@ -14,7 +14,7 @@ export const STATES_BY_FILE: Readonly<Record<string, readonly StateCode[]>> = {
     'cluster-replaced',
   ],
   'test/chaos/progress.integration.test.ts': ['not-advancing'],
-  'test/chaos/advice/availability.extra.test.ts': [
+  'test/chaos/advice/availability.integration.test.ts': [
     'start-failed',
     'waiting-for-quorum',
     'stale-disk-check',
@@ -31,7 +31,7 @@ export const STATES_BY_FILE: Readonly<Record<string, readonly StateCode[]>> = {
     'memory-rejections',
     'not-admitted',
   ],
-  'test/chaos/advice/data.extra.test.ts': [
+  'test/chaos/advice/data.integration.test.ts': [
     'damaged-alone',
     'damaged',
     'rebuilding',

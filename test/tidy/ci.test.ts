@@ -1,8 +1,9 @@
 // Every test runs in some phase of .ci/run, and GitHub's workflow runs every phase.
 import { execFileSync } from 'node:child_process';
+import { matchesGlob } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import config from '../../vitest.config.ts';
+import config, { FULL_RUN_FILES } from '../../vitest.config.ts';
 import { allFiles, ROOT, sources, textOf } from './tree.ts';
 
 const NOT_IN_A_PHASE = [
@@ -16,7 +17,7 @@ const NOT_IN_A_PHASE = [
 
 const { scripts } = JSON.parse(textOf('package.json')) as { scripts: Record<string, string> };
 const projects = config.test!.projects as { test: { name: string } }[];
-const tiers = projects.map(({ test: { name } }) => name);
+const tiers = [...new Set(projects.map(({ test: { name } }) => name.replace(/:.*/, '')))];
 
 const withPhases = (script: string): string =>
   execFileSync('bash', ['-ec', `. .ci/phases.sh; ${script}`], { cwd: ROOT, encoding: 'utf8' });
@@ -93,7 +94,17 @@ test('a skip is a failure unless it is listed', () => {
 });
 
 test('every tier runs in a phase', () => {
-  expect(tiers.filter((tier) => !commands.includes(`--project ${tier}`))).toEqual([]);
+  const selected = [...commands.matchAll(/--project '?([\w*]+)/g)].map(([, pattern]) => pattern!);
+  const names = projects.map(({ test: { name } }) => name);
+  expect(names.filter((name) => !selected.some((one) => matchesGlob(name, one)))).toEqual([]);
+});
+
+test('the files that only a full run has exist', () => {
+  expect(FULL_RUN_FILES.filter((path) => !allFiles.includes(path))).toEqual([]);
+});
+
+test('every e2e file is in a directory that one of its two runs searches', () => {
+  expect(allFiles.filter((path) => /^(node|images)\/.*\.e2e\.test\.ts$/.test(path))).toEqual([]);
 });
 
 test('every test file is in a directory that Vitest searches, and has a known suffix', () => {

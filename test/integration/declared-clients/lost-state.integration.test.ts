@@ -1,5 +1,4 @@
-// Objects are lost or rolled back, once for clients with certificates and once for those with
-// passwords.
+// Objects are lost or rolled back, for clients with passwords and with certificates of each issuer.
 import { expect, test } from 'vitest';
 import { testClient } from '../../../node/src/reconcile/testing/kit.ts';
 import { Installation } from './installation.ts';
@@ -14,6 +13,8 @@ test.concurrent.each(
       own: ['ca', 'server-tls', 'peer-tls', 'client-tls', 'clients'],
     },
     { mode: 'server', issuer: 'self', own: ['login'] },
+    { mode: 'mutual', issuer: 'cert-manager', own: ['client-shop-tls'] },
+    { mode: 'mutual', issuer: 'provided', own: [] },
   ]),
 )(
   'revoked credentials stay revoked and nothing opens: $mode TLS, issuer $issuer',

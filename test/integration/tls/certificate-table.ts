@@ -1,4 +1,4 @@
-// Certificates and names, with what etcd does with each. certificate-parity.extra.test.ts runs the
+// Certificates and names, with what etcd does with each. certificate-parity.integration.test.ts runs the
 // table against etcd and Binnacle.
 import {
   extension,

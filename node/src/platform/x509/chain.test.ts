@@ -1,5 +1,5 @@
 // Which chains are valid is compared with etcd in
-// test/integration/tls/certificate-parity.extra.test.ts.
+// test/integration/tls/certificate-parity.integration.test.ts.
 import { X509Certificate } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';

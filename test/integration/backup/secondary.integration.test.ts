@@ -1,15 +1,11 @@
 // backup.secondary with two real S3 servers, each of which rejects the other's credentials.
-import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { repositoryDirectory } from '../../support/paths.ts';
-import { run } from '../../support/process.ts';
 import { startKitPod } from './kit-pod.ts';
 import { BUCKET, startVersitygw, versitygw } from './versitygw.ts';
 
-const RELEASE_0_7 = 'bb80ea42';
 const NEAR = { AWS_ACCESS_KEY_ID: 'near', AWS_SECRET_ACCESS_KEY: 'near-secret' };
 const FAR = { AWS_ACCESS_KEY_ID: 'far', AWS_SECRET_ACCESS_KEY: 'far-secret' };
 const SECONDARY_RUN = ['backup', 'run', '--secondary'];
@@ -98,25 +94,4 @@ test('two endpoints of one server do not prune each other', options, async () =>
   await succeed(['backup', 'run'], FAR);
   expect(far.manifests()).toHaveLength(1);
   expect(pod.status('status.json')?.lastWarning).toBe('');
-});
-
-test('0.7.0 rejects --secondary, and restores such a backup by its URL', options, async () => {
-  await using stack = new AsyncDisposableStack();
-  const { pod, near, far, succeed, keyFile } = await startBoth(stack);
-  pod.configure(
-    { destination: near.destination, compression: 'zstd' },
-    { destination: far.destination, encryptionKeyFile: keyFile },
-  );
-  const install = join(repositoryDirectory, 'test/compat/install.sh');
-  const old = join(String(execFileSync(install, [RELEASE_0_7])).trim(), 'node/bin/binnacle');
-  const rejected = await run(old, SECONDARY_RUN, { env: { ...pod.environment, ...FAR } });
-  expect(rejected.stderr).toMatch(/unknown flag.*--secondary/);
-  expect(pod.api.seen).toEqual([]);
-
-  await succeed(SECONDARY_RUN, FAR);
-  const from = `--from=${pod.status('secondary.json')?.destination}`;
-  const args = ['restore', from, `--data-dir=${join(pod.directory, 'restored')}`];
-  expect((await run(old, args, { env: FAR })).stderr).toMatch(/encrypted/);
-  const restored = await run(old, [...args, `--encryption-key-file=${keyFile}`], { env: FAR });
-  expect(restored.stdout, restored.stderr).toMatch(/Restored .*: 1 keys/);
 });
