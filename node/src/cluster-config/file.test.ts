@@ -124,12 +124,13 @@ describe('flag values', () => {
 
 it.each([
   ['members:\u00a05\n', 'the file has a no-break space'],
+  ['name: a\nmembers:\u00a05\n', 'the file has a no-break space'],
   ['members\u00a0: 5\n', 'the key members.* has a no-break space'],
   ['tls:\n\u00a0\u00a0mode: plain\n', 'the key .*mode has a no-break space'],
   ['podAnnotations: { a: M\ufffdller }\n', 'podAnnotations.a is not valid UTF-8.*Windows-1252'],
   ['n\0a\0m\0e\0:\0 \0a\0', 'the file is not valid UTF-8.*UTF-16'],
 ])('the error for %j names the cause', (text, problem) => {
-  expect(() => parseClusterConfig(text, 'c.yaml')).toThrow(new RegExp(`^c.yaml: ${problem}`));
+  expect(() => parseClusterConfig(text, 'c.yaml')).toThrow(new RegExp(`^c.yaml:.* ${problem}`));
 });
 
 it('a no-break space in a comment or a string is neither an error nor blamed for one', () => {

@@ -93,7 +93,7 @@ export function parseClusterConfig(text: string, path: string): ClusterConfig {
     throw new ConfigFileError(
       document.errors.map((error) => {
         const { line, col } = lines.linePos(error.pos[0]);
-        return `${path}:${line}:${col}: is not valid YAML: ${error.message}`;
+        return `${path}:${line}:${col}: is not valid YAML: ${misreadIn(text.slice(...error.pos)) ?? error.message}`;
       }),
     );
   }

@@ -127,7 +127,7 @@ export function parseAuditPolicy(content: string, path: string): AuditPolicy {
   if (document.errors.length > 0) {
     const errors = document.errors.map(({ pos, message }) => {
       const { line, col } = lines.linePos(pos[0]);
-      return `${path}:${line}:${col}: is not valid YAML: ${message}`;
+      return `${path}:${line}:${col}: is not valid YAML: ${misreadIn(content.slice(...pos)) ?? message}`;
     });
     throw new Error(errors.join('\n'));
   }

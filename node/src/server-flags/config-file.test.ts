@@ -226,9 +226,12 @@ test('a file can have CR line ends, as in etcd', () => {
   expect(read('# the first\rname: m1\rdata-dir: /d\r').config.name).toBe('m1');
 });
 
-test.each(['name:\u00a0m1\n', 'client-transport-security:\n\u00a0\u00a0cert-file: a.crt\n'])(
-  'a no-break space in %j is reported as the cause',
-  (text) => expect(() => read(text)).toThrow(/conf\.yml: .* has a no-break space/),
+test.each([
+  'name:\u00a0m1\n',
+  'name:\u00a0m1\ndata-dir: /d\n',
+  'client-transport-security:\n\u00a0\u00a0cert-file: a.crt\n',
+])('a no-break space in %j is reported as the cause', (text) =>
+  expect(() => read(text)).toThrow(/conf\.yml.* has a no-break space/),
 );
 
 test("Binnacle's own flags and variables override the file, and etcd's are reported", () => {

@@ -102,7 +102,11 @@ function parseConfigFile(text: string, path: string): unknown {
   try {
     return parseGoYaml(text);
   } catch (error) {
-    throw new ConfigError(`${path} is not valid YAML: ${String(error)}`);
+    // The message quotes the line.
+    const cause = misreadIn(String(error));
+    throw new ConfigError(
+      `${path} is not valid YAML: ${cause ? `${cause}. ` : ''}${String(error)}`,
+    );
   }
 }
 
