@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type docker from '@pulumi/docker';
 import * as pulumi from '@pulumi/pulumi';
+import { compareVersions } from '../../node/src/base/versions.ts';
 import { Problem } from '../../images/problem.ts';
 import type { Args, Publication } from './workarounds/docker-cli.ts';
 import { isNodeProject } from './workarounds/host.ts';
@@ -69,8 +70,7 @@ export function warnOfUnusableDaemon(component: pulumi.Resource): void {
   );
   if (status !== 0 || !stdout.includes('io.containerd.snapshotter')) return;
   const [version = ''] = stdout.split(' ');
-  const [major = NaN, minor = NaN] = version.split('.').map(Number);
-  if (major < 27 || (major === 27 && minor < 5))
+  if (compareVersions(version, '27.5.0') < 0)
     void pulumi.log.warn(
       `docker.Image cannot build on Docker Engine ${version} with the containerd image store, and fails with "invalid response status 403". ` +
         'Upgrade to Docker Engine 27.5 or later, or turn off the containerd image store. ' +

@@ -1,7 +1,7 @@
 // Downgrades to the previous etcd minor version: the cluster version is lowered first, and then
 // members can be replaced one at a time. Both versions use the same on-disk format. A request with
 // several defects is rejected for the same one as in etcd.
-import { EtcdError } from '../base/index.ts';
+import { clusterVersionOf, EtcdError } from '../base/index.ts';
 import { DowngradeInfoSetRequest } from '../wire/gen/membership.ts';
 import { DowngradeAction, DowngradeResponse, type DowngradeRequest } from '../wire/gen/rpc.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
@@ -30,7 +30,7 @@ async function validate(member: MemberApi, target: string): Promise<void> {
     throw new EtcdError('ClusterVersionUnavailable');
   await member.linearizableRead();
   const { clusterVersion, downgrade } = member.membership;
-  if (target !== previousMinorVersion(clusterVersion))
+  if (target !== clusterVersionOf(clusterVersion ?? '', 1))
     throw new EtcdError('InvalidDowngradeTargetVersion');
   if (downgrade.enabled) throw new EtcdError('DowngradeInProcess');
 }
@@ -49,10 +49,4 @@ async function set(member: MemberApi, info: Partial<DowngradeInfoSetRequest>): P
 function minorVersion(text: string): string | undefined {
   const [, minor] = /^(\d+\.\d+)(\.\d+([-+].+)?)?$/.exec(text) ?? [];
   return minor === undefined ? undefined : `${minor}.0`;
-}
-
-/** Maps `3.7.0` to `3.6.0`. */
-function previousMinorVersion(version = ''): string {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  return `${major}.${minor - 1}.0`;
 }

@@ -1,5 +1,5 @@
 // The plain HTTP endpoints of the client port: /health, /livez, /readyz and /version.
-import { EMPTY_BYTES, type Logger, messageOf, type Timer } from '../base/index.ts';
+import { waitAtMost, EMPTY_BYTES, type Logger, messageOf } from '../base/index.ts';
 import { AlarmType } from '../wire/gen/rpc.ts';
 import type { MemberApi } from './member-api.ts';
 
@@ -113,11 +113,7 @@ async function confirmProgress(member: MemberApi): Promise<void> {
   for (;;) {
     if (progress.healthProblem !== undefined) throw new Error(progress.healthProblem);
     read ??= member.linearizableRead().then(() => true);
-    let timer: Timer | undefined;
-    const recheck = new Promise<boolean>((resolve) => {
-      timer = world.clock.after(RECHECK_MS, () => resolve(false));
-    });
-    if (await Promise.race([read, recheck]).finally(() => timer?.cancel())) return;
+    if (await waitAtMost(world.clock, RECHECK_MS, read)) return;
   }
 }
 

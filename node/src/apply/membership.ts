@@ -1,6 +1,13 @@
 // The cluster membership as of the applied log. Every change produces a new `Roster`. Only its
 // differences from the previous one are stored and logged.
-import { SILENT_LOGGER, formatId, present, textFromUtf8, utf8FromText } from '../base/index.ts';
+import {
+  majorMinor,
+  SILENT_LOGGER,
+  formatId,
+  present,
+  textFromUtf8,
+  utf8FromText,
+} from '../base/index.ts';
 import type { ClusterId, Logger, MemberId } from '../base/index.ts';
 import type { RecordBucket } from '../storage/index.ts';
 import type { ConfChange } from '../wire/gen/raft.ts';
@@ -209,11 +216,6 @@ const isMajority = (votes: readonly boolean[]): boolean =>
 
 export function quorumOf(members: number): number {
   return Math.floor(members / 2) + 1;
-}
-
-/** `3.7.0` → `3.7` */
-export function majorMinor(version: string): string {
-  return version.split('.').slice(0, 2).join('.');
 }
 
 function downgradeFrom(value: Uint8Array | undefined): DowngradeInfo {

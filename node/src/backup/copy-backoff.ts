@@ -1,5 +1,6 @@
 // Keeps retries from uploading the database again and again. It counts what is at the destination,
 // so it also holds when the retry is a new process, as after a crash.
+import { backoffDelayMs } from '../base/pause.ts';
 import type { Catalog } from './catalog.ts';
 import { backupOf, startedAtMs, type Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';
@@ -37,7 +38,7 @@ export function copyDelay(
   ];
   // A copy that turned out usable counts half, because the next fault may be a different one.
   const excess = Math.floor(timesMs.length - since.filter(isUsable).length / 2) - FREE_COPIES;
-  const dueMs = Math.max(...timesMs) + Math.min(FIRST_DELAY_MS * 2 ** excess, LONGEST_DELAY_MS);
+  const dueMs = Math.max(...timesMs) + backoffDelayMs(excess, FIRST_DELAY_MS, LONGEST_DELAY_MS);
   if (excess < 0 || dueMs <= now.getTime()) return undefined;
   const cause = since[0]?.failed?.reason ?? 'see the earlier errors in the log';
   return `the last ${timesMs.length} copies of the database did not result in a lasting backup (${cause}), so the next one waits until ${new Date(dueMs).toISOString()}`;

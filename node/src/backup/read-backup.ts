@@ -1,7 +1,7 @@
 // Reads a backup from its destination: resumes interrupted downloads, decrypts, decompresses, and
 // checks the data against the manifest.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../base/index.ts';
+import { backoffDelayMs, messageOf } from '../base/index.ts';
 import { DigestedStream } from '../platform/index.ts';
 import type { SnapshotStream } from '../server/index.ts';
 import { decompress } from './compression.ts';
@@ -116,6 +116,6 @@ async function* readResuming(
         ? problem
         : new BackupError('Destination', `reading ${object} failed: ${messageOf(problem)}`);
     }
-    await sleep(firstPauseMs * 2 ** (failures - 1));
+    await sleep(backoffDelayMs(failures - 1, firstPauseMs));
   }
 }

@@ -30,6 +30,7 @@ export * from './slab.ts';
 export * from './steps.ts';
 export * from './text.ts';
 export * from './thrown.ts';
+export * from './versions.ts';
 export * from './fair-queue.ts';
 export * from './world.ts';
 export * from './write-stream.ts';

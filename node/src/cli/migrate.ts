@@ -1,6 +1,5 @@
 // `binnacle migrate`: shows whether a cluster can still return to etcd, and ends that state.
-import { majorMinor } from '../apply/index.ts';
-import { formatId, printable } from '../base/index.ts';
+import { majorMinor, formatId, printable } from '../base/index.ts';
 import type { MigrationResponse } from '../wire/gen/migration.ts';
 import type { Program } from '../terminal/commands.ts';
 import type { Flags } from '../terminal/flags.ts';

@@ -1,7 +1,7 @@
 // --discovery-token: members of a new cluster find each other through an existing cluster. Each
 // registers its name and URLs under the token, and the first `size` members form the cluster (etcd:
 // server/etcdserver/api/v3discovery/discovery.go).
-import { pause, type Logger } from '../base/index.ts';
+import { backoffDelayMs, pause, type Logger } from '../base/index.ts';
 import { Client } from '../client/index.ts';
 import { realClock } from '../platform/index.ts';
 import type { Discover, DiscoveryConfig } from '../server/index.ts';
@@ -105,10 +105,11 @@ async function whenComplete(
 
 /** The discovery cluster may be temporarily unavailable. */
 async function withRetry<T>(logger: Logger, ask: () => Promise<T>): Promise<T> {
-  for (let delayMs = FIRST_RETRY_MS; ; delayMs = Math.min(2 * delayMs, LAST_RETRY_MS)) {
+  for (let retry = 0; ; retry++) {
     try {
       return await ask();
     } catch (error) {
+      const delayMs = backoffDelayMs(retry, FIRST_RETRY_MS, LAST_RETRY_MS);
       logger.warn('discovery service request failed; retrying', { error: String(error), delayMs });
       await pause(realClock, delayMs);
     }

@@ -1,5 +1,6 @@
 // Retry rules, the same as those of etcd's client. Reads and idempotent calls are retried on any
 // Unavailable error. Writes are retried only if they provably never reached the server application.
+import { backoffDelayMs } from '../base/pause.ts';
 import { GrpcStatus, isEtcdError, StatusError } from '../base/errors.ts';
 import { NOT_CONNECTED } from '../base/resend.ts';
 import { onAbort } from './abort.ts';
@@ -77,7 +78,7 @@ const LAST_BACKOFF_MS = 500;
 
 /** The delay before retry number `attempt` (starting at 1), with 10% jitter. */
 export function backoffMs(attempt: number): number {
-  const delayMs = Math.min(FIRST_BACKOFF_MS * 2 ** (attempt - 1), LAST_BACKOFF_MS);
+  const delayMs = backoffDelayMs(attempt - 1, FIRST_BACKOFF_MS, LAST_BACKOFF_MS);
   return delayMs * (0.9 + 0.2 * Math.random());
 }
 

@@ -1,7 +1,7 @@
 // Retries API server requests. A busy server rejects requests unprocessed (429, API Priority and
 // Fairness) with a Retry-After header, and a restarting one resets connections.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { codeOf } from '../base/index.ts';
+import { backoffDelayMs, codeOf } from '../base/index.ts';
 import { isKubernetesError } from './errors.ts';
 import type { ApiResponse } from './http.ts';
 
@@ -38,7 +38,7 @@ export async function withRetry(
       throw error;
     });
     if (!('error' in outcome) && !isRetryable(outcome, isRead)) return outcome;
-    const grownMs = Math.min(FIRST_PAUSE_MS * 2 ** attempt, LONGEST_PAUSE_MS);
+    const grownMs = backoffDelayMs(attempt, FIRST_PAUSE_MS, LONGEST_PAUSE_MS);
     // Add jitter, so that requests that were rejected together do not return together.
     const wantedMs = 'error' in outcome ? undefined : outcome.retryAfterMs;
     const pauseMs = (wantedMs ?? grownMs) * (1 + Math.random() / 4);

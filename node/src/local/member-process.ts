@@ -1,7 +1,7 @@
 // Runs one member as a child process and restarts it when it dies.
 import { spawn, type ChildProcess } from 'node:child_process';
 import * as fs from 'node:fs';
-import { messageOf } from '../base/index.ts';
+import { backoffDelayMs, messageOf } from '../base/index.ts';
 import { lastErrorIn } from './member-log.ts';
 import type { Notices } from './notices.ts';
 import { SERVER } from './paths.ts';
@@ -118,7 +118,7 @@ export class MemberProcess {
   /** @param logStart the log offset at which the process started, if it did */
   private died(how: string, ranMs: number, logStart?: number): void {
     this.failures = ranMs > SETTLED_AFTER_MS ? 0 : this.failures;
-    const pauseMs = Math.min(FIRST_PAUSE_MS * 2 ** this.failures, LONGEST_PAUSE_MS);
+    const pauseMs = backoffDelayMs(this.failures, FIRST_PAUSE_MS, LONGEST_PAUSE_MS);
     this.failures++;
     const { name, logFile, notices } = this.options;
     const error = logStart === undefined ? undefined : lastErrorIn(logFile, logStart);

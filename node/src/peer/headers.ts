@@ -1,5 +1,6 @@
 // The identity headers of peer requests and responses, and their validation.
 import type { IncomingHttpHeaders } from 'node:http';
+import { clusterVersionOf, compareVersions } from '../base/versions.ts';
 import { formatId } from '../base/ids.ts';
 import { MIN_CLUSTER_VERSION } from './limits.ts';
 import type { PeerTransportOptions } from './options.ts';
@@ -45,9 +46,6 @@ export function findIncompatibility(
 }
 
 /** Ignores the patch version. False if either version is malformed. */
-const isAtLeast = (version: string, minimum: string): boolean => rank(version) >= rank(minimum);
-
-function rank(version: string): number {
-  const [, major, minor] = /^(\d{1,6})\.(\d{1,6})\.\d/.exec(version) ?? [];
-  return Number(major) * 1_000_000 + Number(minor);
-}
+const isAtLeast = (version: string, minimum: string): boolean =>
+  [version, minimum].every((one) => /^\d{1,6}\.\d{1,6}\.\d/.test(one)) &&
+  compareVersions(clusterVersionOf(version), clusterVersionOf(minimum)) >= 0;

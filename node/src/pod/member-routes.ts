@@ -1,6 +1,7 @@
 // Peer port endpoints that let other pods list, add and remove members. They use the same
 // authentication as raft and allow nothing that raft messages could not already do.
 import {
+  waitAtMost,
   EtcdError,
   formatId,
   type MemberId,
@@ -63,10 +64,7 @@ export async function isConfirmed(member: Member): Promise<boolean> {
     () => true,
     () => false,
   );
-  const late = new Promise<boolean>((resolve) => {
-    member.world.clock.after(CONFIRM_LIMIT_MS, () => resolve(false));
-  });
-  return Promise.race([confirmed, late]);
+  return (await waitAtMost(member.world.clock, CONFIRM_LIMIT_MS, confirmed)) ?? false;
 }
 
 /** 409 means that the cluster has rejected the change. */

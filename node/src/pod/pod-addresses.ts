@@ -2,7 +2,7 @@
 // the old one for up to 30 s (`ttl 30` and `cache 30` in kubeadm's Corefile), which is longer than
 // a whole rolling restart.
 import { isIP, type LookupFunction } from 'node:net';
-import { pause, type Clock } from '../base/index.ts';
+import { waitAtMost, type Clock } from '../base/index.ts';
 import { PODS, type KubernetesApi } from '../kubernetes/index.ts';
 import { resolver } from '../platform/dns/resolver.ts';
 import type { Pods } from './pods.ts';
@@ -30,8 +30,7 @@ export function podLookup(api: KubernetesApi, pods: Pods, clock: Clock): LookupF
     const nowMs = clock.monotonicMs();
     const before = known.get(host);
     if (before !== undefined && nowMs - before.atMs < CACHE_TTL_MS) return before.address;
-    const tooLate = pause(clock, API_TIMEOUT_MS).then(() => undefined);
-    const address = Promise.race([podAddress(api, pods, host), tooLate]);
+    const address = waitAtMost(clock, API_TIMEOUT_MS, podAddress(api, pods, host));
     known.set(host, { address, atMs: nowMs });
     return address;
   };

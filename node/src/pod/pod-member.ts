@@ -1,7 +1,7 @@
 // The lifecycle of a member in a pod (--discovery-mode=kubernetes). It decides how to start,
 // restarts the member when its data is replaced or it is removed from the cluster, and shuts down
 // on request.
-import { present, type Logger, type World, pause } from '../base/index.ts';
+import { waitAtMost, present, type Logger, type World } from '../base/index.ts';
 import { KubernetesApi, RecordStore, type PodReport } from '../kubernetes/index.ts';
 import { realWorld } from '../platform/index.ts';
 import {
@@ -162,7 +162,7 @@ export class PodMember {
       const policy = live.waitUntilReady(logger);
       while (live.current === undefined) {
         if (this.stopped.signal.aborted) return undefined;
-        await Promise.race([policy, pause(world.clock, POLL_MS)]);
+        await waitAtMost(world.clock, POLL_MS, policy);
       }
     }
     const scheme = () => live?.current?.advertise ?? 'http';

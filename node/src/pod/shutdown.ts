@@ -2,6 +2,7 @@
 // past it, or its volume is being replaced, it also leaves the cluster, provided that the others
 // keep quorum.
 import {
+  waitAtMost,
   EtcdError,
   formatId,
   type Logger,
@@ -213,30 +214,21 @@ async function hasLeft({ member, pods, client, isRemoved }: ShutdownDeps): Promi
   return responses.includes(true);
 }
 
-/**
- * Transfers leadership to an eligible member, if there is one. Preferred successors come first, then
- * those that have been connected longest, and damaged members last.
- */
+/** Transfers leadership to the best eligible member, if there is one. */
 export async function transferLeadership(
   deps: Pick<ShutdownDeps, 'member' | 'logger'>,
   mayLead: (id: MemberId) => boolean,
 ): Promise<void> {
   const { member, logger } = deps;
-  const rank = (id: MemberId): number => {
-    if (member.progress.isDamaged(id)) return 2;
-    return member.preferredLeader.isSuccessor(id) ? 0 : 1;
-  };
-  const candidates = member.membership
-    .voters()
-    .map(({ id }) => id)
-    .filter((id) => id !== member.localId && member.progress.of(id) === 'advancing' && mayLead(id))
-    .sort((a, b) => rank(a) - rank(b) || member.activeSinceMs(a) - member.activeSinceMs(b));
+  const candidates = member.leadership
+    .successors()
+    .filter((id) => member.progress.of(id) === 'advancing' && mayLead(id));
   for (const target of candidates) {
     if (!member.isLeader) return;
     const moved = member.moveLeader(target).catch((error: unknown) => {
       logger.warn('failed to transfer leadership', { error: String(error) });
     });
-    await Promise.race([moved, pause(member.world.clock, TRANSFER_TIMEOUT_MS)]);
+    await waitAtMost(member.world.clock, TRANSFER_TIMEOUT_MS, moved);
   }
 }
 

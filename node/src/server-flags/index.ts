@@ -30,12 +30,6 @@ export {
   withAddress,
   type FindAddress,
 } from './url-equality.ts';
-export {
-  BINNACLE_VERSION,
-  ETCD_VERSION,
-  MIN_CLUSTER_VERSION,
-  clusterVersionOf,
-  compareVersions,
-} from './version.ts';
+export { BINNACLE_VERSION, ETCD_VERSION, MIN_CLUSTER_VERSION } from './version.ts';
 export { buildConfig } from './build-config.ts';
 export { withoutSecrets } from './secret-flags.ts';

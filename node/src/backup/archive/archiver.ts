@@ -1,6 +1,12 @@
 // The archiver's main loop: attaches to a timeline, uploads at every interval, and reports to the
 // leader. It retries every failure.
-import { GrpcStatus, isEtcdError, messageOf, type Timer } from '../../base/index.ts';
+import {
+  backoffDelayMs,
+  GrpcStatus,
+  isEtcdError,
+  messageOf,
+  type Timer,
+} from '../../base/index.ts';
 import { statusOf } from '../../client/errors.ts';
 import { BackupError, isBackupError } from '../errors.ts';
 import { attach } from './attach.ts';
@@ -56,7 +62,7 @@ export class Archiver {
           if (this.writer?.isStale === false) this.writer.tend();
           // The cluster is polled more often: a new leader must not cost seconds of lag.
           const longestMs = isBackupError(error, 'Destination') ? LONGEST_RETRY_MS : 500;
-          await this.sleep(Math.min(FIRST_RETRY_MS * 2 ** failures++, longestMs));
+          await this.sleep(backoffDelayMs(failures++, FIRST_RETRY_MS, longestMs));
         }
       }
       await this.flush();

@@ -1,6 +1,6 @@
 // Background work that must not delay uploads: one run at a time, with a growing pause after each
 // failure.
-import { messageOf } from '../../base/index.ts';
+import { backoffDelayMs, messageOf } from '../../base/index.ts';
 import type { ArchiveContext } from './context.ts';
 
 const FIRST_RETRY_MS = 2_000;
@@ -33,7 +33,7 @@ export class Job {
       this.failures = 0;
       this.error = '';
     } catch (error) {
-      const delayMs = Math.min(FIRST_RETRY_MS * 2 ** this.failures++, LONGEST_RETRY_MS);
+      const delayMs = backoffDelayMs(this.failures++, FIRST_RETRY_MS, LONGEST_RETRY_MS);
       this.notBeforeMs = this.context.clock.monotonicMs() + delayMs;
       this.error = `${this.title} failed: ${messageOf(error)}`;
       this.context.note(`${this.error}; retrying in ${delayMs / 1000} s`);

@@ -1,7 +1,7 @@
 // Timeouts, retries and error messages for a cloud's requests. The SDKs' own retries are off: they
 // differ in what they repeat, and neither notices a connection that has stalled.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../../base/index.ts';
+import { backoffDelayMs, messageOf } from '../../base/index.ts';
 import type { ProxySetting } from '../../platform/proxy-settings.ts';
 import { BackupError, ImmutableError, isBackupError } from '../errors.ts';
 import { IdentityError, oneLine, type CloudClient, type CloudService } from './cloud-service.ts';
@@ -82,7 +82,7 @@ export class CloudRequests {
         deadlineMs ??= performance.now() + outageMs;
         if (!this.isWorthRepeating(error, attempt, deadlineMs)) throw this.explain(what, error);
       }
-      const delayMs = Math.min(firstDelayMs * 2 ** (attempt - 1), LONGEST_DELAY_MS);
+      const delayMs = backoffDelayMs(attempt - 1, firstDelayMs, LONGEST_DELAY_MS);
       await sleep(delayMs * (1 + Math.random() / 4));
     }
   }

@@ -1,4 +1,5 @@
 // version: prints the lines of etcd's tool first, for scripts that parse them.
+import { majorMinor } from '../../base/versions.ts';
 import { BINNACLE_VERSION, ETCD_VERSION } from '../../server-flags/version.ts';
 import type { Command } from '../../terminal/commands.ts';
 import { print } from './format.ts';
@@ -9,7 +10,7 @@ export function versionCommand(tool: 'etcdctl' | 'etcdutl', program: string): Co
     summary: `Print the compatible ${tool} version and the Binnacle version`,
     examples: [`${program} version`],
     run: () => {
-      const api = ETCD_VERSION.split('.').slice(0, 2).join('.');
+      const api = majorMinor(ETCD_VERSION);
       print(
         `${tool} version: ${ETCD_VERSION}\nAPI version: ${api}\nBinnacle version: ${BINNACLE_VERSION}\n`,
       );

@@ -8,7 +8,7 @@ import { bytesFromEscaped } from '../../base/escaped-bytes.ts';
 import { requireText } from '../../platform/process/invocation.ts';
 import { runChild } from './child.ts';
 import { inFormats } from './format.ts';
-import { stopRequest } from './interruption.ts';
+import { aborted, stopRequest } from './interruption.ts';
 import { PREFIX } from './key-range.ts';
 import { quoted } from './quoted.ts';
 import { PREV_KV } from './requests.ts';
@@ -157,9 +157,7 @@ async function follow(
  */
 async function watchLines(flags: Flags, client: Client, signal: AbortSignal): Promise<void> {
   const { promise: failed, reject: fail } = Promise.withResolvers<never>();
-  const interrupted = new Promise<undefined>((resolve) =>
-    signal.addEventListener('abort', () => resolve(undefined)),
-  );
+  const interrupted = aborted(signal);
   const lines = inputLines();
   for (;;) {
     const next = await Promise.race([lines.next(), failed, interrupted]);

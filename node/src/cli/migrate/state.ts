@@ -1,6 +1,6 @@
 // Describes the state of a migration, for `binnacle migrate` and `binnacle doctor`.
-import { majorMinor } from '../../apply/index.ts';
-import { MIN_CLUSTER_VERSION, compareVersions } from '../../server-flags/version.ts';
+import { compareVersions, majorMinor } from '../../base/versions.ts';
+import { MIN_CLUSTER_VERSION } from '../../server-flags/version.ts';
 import type { MigrationResponse } from '../../wire/gen/migration.ts';
 
 export type MigrationStatus = Omit<MigrationResponse, 'header'>;

@@ -1,6 +1,8 @@
 // Checks that a member's log and database belong together, that neither is truncated, and that this
 // version can read them.
 import {
+  clusterVersionOf,
+  compareVersions,
   salvageOrReplace,
   formatId,
   type Logger,
@@ -30,8 +32,6 @@ import {
   ConfigError,
   ETCD_VERSION,
   LostDatabaseError,
-  clusterVersionOf,
-  compareVersions,
   type DataPaths,
 } from '../../server-flags/index.ts';
 

@@ -1,13 +1,13 @@
 // Batches audit records so that many share one write and one sync. Most records are also serialized
 // here, back to back, which costs half as much as doing it in the request path.
 import {
+  waitAtMost,
   codeOf,
   messageOf,
   pushAll,
   type Clock,
   type Logger,
   type Timer,
-  pause,
 } from '../../base/index.ts';
 import { OpenBatch, maxBytesOf, type ChainPosition, type AuditRecord } from './chain.ts';
 import type { AuditOutput } from './log-file.ts';
@@ -137,7 +137,7 @@ export class AuditWriter {
 
   async close(graceMs: number): Promise<void> {
     const { clock, output, logger } = this.deps;
-    await Promise.race([this.settled().catch(() => {}), pause(clock, graceMs)]);
+    await waitAtMost(clock, graceMs, this.settled()).catch(() => {});
     this.timer?.cancel();
     const lost = this.waitingBytes;
     if (lost > 0)

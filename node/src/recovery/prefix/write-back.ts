@@ -3,6 +3,7 @@
 // can be repeated.
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+  backoffDelayMs,
   NO_LEASE,
   bytesFromLatin1,
   equalBytes,
@@ -145,7 +146,7 @@ class BatchWriter {
         if (isEtcdError(error, 'LeaseNotFound')) this.leases.clear();
         else if (!isTransient(error)) throw error;
         if (++failures > MAX_FAILURES) throw error;
-        await sleep(Math.min(FIRST_RETRY_MS * 2 ** failures, LONGEST_RETRY_MS));
+        await sleep(backoffDelayMs(failures, FIRST_RETRY_MS, LONGEST_RETRY_MS));
       }
     }
   }

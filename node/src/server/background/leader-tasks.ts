@@ -1,14 +1,16 @@
 // Periodic tasks of the leader: revoking expired leases, and raising the cluster version once all
 // members support a newer one.
-import { atNextPeriod, type Logger, type Timer } from '../../base/index.ts';
+import {
+  clusterVersionOf,
+  compareVersions,
+  atNextPeriod,
+  type Logger,
+  type Timer,
+} from '../../base/index.ts';
 import { LEASE_POLL_INTERVAL_MS } from '../../lease/index.ts';
 import { ClusterVersionSetRequest } from '../../wire/gen/membership.ts';
 import type { Member } from '../member/member.ts';
-import {
-  MIN_CLUSTER_VERSION,
-  clusterVersionOf,
-  compareVersions,
-} from '../../server-flags/index.ts';
+import { MIN_CLUSTER_VERSION } from '../../server-flags/index.ts';
 import { localVersion } from '../migration/member-version.ts';
 
 const VERSION_INTERVAL_MS = 4_000;

@@ -65,7 +65,8 @@ export class Leadership {
 
   /**
    * The other reachable voters, the best target of a transfer first. A damaged member follows every
-   * healthy one, but precedes those that are too far behind to take over.
+   * healthy one, but precedes those that are too far behind to take over. Of equals, the one that has
+   * been connected longest is first.
    */
   successors(): MemberId[] {
     const { replica, preferredLeader, progress } = this.member;
@@ -75,7 +76,10 @@ export class Leadership {
       return preferredLeader.isSuccessor(id) ? 0 : 1;
     };
     return this.reachableVoters.sort(
-      (a, b) => rankOf(a) - rankOf(b) || replica.matchOf(b) - replica.matchOf(a),
+      (a, b) =>
+        rankOf(a) - rankOf(b) ||
+        replica.matchOf(b) - replica.matchOf(a) ||
+        this.member.activeSinceMs(a) - this.member.activeSinceMs(b),
     );
   }
 

@@ -19,7 +19,6 @@ const COOLDOWN_MS = 60_000;
 interface SlowLeaderDeps extends Pick<MemberDeps, 'config' | 'world' | 'logger' | 'state'> {
   readonly replica: Replica;
   readonly disk: DiskMonitor;
-  readonly progress: { isDamaged(id: MemberId): boolean };
   readonly leadership: { successors(): MemberId[] };
   /** Resolves when `target` is the leader. */
   moveLeader(target: MemberId): Promise<void>;
@@ -66,14 +65,12 @@ export class SlowLeader {
     if (target !== undefined) void this.transfer(target);
   }
 
-  /** The fastest voter, unless it is damaged and a healthy one can catch up. */
+  /** A transfer is pointless unless another voter has every committed entry. */
   private chooseTarget(): MemberId | undefined {
-    const { replica, progress, leadership } = this.deps;
-    const [fastest] = [...replica.status.voters]
-      .filter((id) => replica.matchOf(id) >= replica.log.committed)
-      .sort((one, other) => replica.matchOf(other) - replica.matchOf(one));
-    if (fastest === undefined || !progress.isDamaged(fastest)) return fastest;
-    return leadership.successors()[0];
+    const { replica, leadership } = this.deps;
+    const successors = leadership.successors();
+    const isCurrent = (id: MemberId): boolean => replica.matchOf(id) >= replica.log.committed;
+    return successors.some(isCurrent) ? successors[0] : undefined;
   }
 
   private get isLogBehindQuorum(): boolean {

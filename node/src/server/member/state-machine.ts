@@ -1,6 +1,7 @@
 // The replicated state (store, leases, auth, alarms and membership, all in one backend) and the
 // code that applies entries to it.
 import {
+  compareVersions,
   EMPTY_BYTES,
   EtcdError,
   SLICE_MS,
@@ -30,7 +31,7 @@ import { ConfChange, EntryType, type Entry } from '../../wire/gen/raft.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import { AlarmType } from '../../wire/gen/rpc.ts';
 import { ApplyTimes, operationOf } from './apply-times.ts';
-import { compareVersions, type ServerConfig } from '../../server-flags/index.ts';
+import { type ServerConfig } from '../../server-flags/index.ts';
 import { changeMembers } from './change-members.ts';
 import { assertNoV2Keys } from '../migration/v2-keys.ts';
 import { adoptReceivedV2Store } from '../migration/v2-store.ts';

@@ -1,8 +1,7 @@
 // Metrics that report through labels: the member's ID, versions, peers and feature gates.
 import type { Registry } from 'prom-client';
 import { alarmName } from '../../api/index.ts';
-import { majorMinor } from '../../apply/index.ts';
-import { formatId } from '../../base/index.ts';
+import { majorMinor, formatId } from '../../base/index.ts';
 import { BINNACLE_VERSION, ETCD_VERSION, type FeatureGates } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 import { registerCounterVec, registerGaugeVec, type Labels } from '../../diagnostics/index.ts';

@@ -1,14 +1,9 @@
 // The version that a member reports to its peers. The leader raises the cluster version to the
 // lowest of these, so a member keeps the cluster version by reporting it as its own, whichever
 // program leads.
+import { clusterVersionOf, compareVersions } from '../../base/versions.ts';
 import type { Membership } from '../../apply/index.ts';
-import {
-  ETCD_VERSION,
-  MIN_CLUSTER_VERSION,
-  clusterVersionOf,
-  compareVersions,
-  type ServerConfig,
-} from '../../server-flags/index.ts';
+import { ETCD_VERSION, MIN_CLUSTER_VERSION, type ServerConfig } from '../../server-flags/index.ts';
 
 export interface MemberVersion {
   /** The highest cluster version that the member allows. */

@@ -1,7 +1,8 @@
 // etcd 3.4 crashes on the entry with which a newer member publishes its attributes, and then on
 // every restart. So a member must not start while one is running.
+import { compareVersions } from '../../base/versions.ts';
 import type { ClusterMember } from '../../apply/index.ts';
-import { ConfigError, MIN_CLUSTER_VERSION, compareVersions } from '../../server-flags/index.ts';
+import { ConfigError, MIN_CLUSTER_VERSION } from '../../server-flags/index.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 

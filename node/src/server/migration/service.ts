@@ -1,10 +1,16 @@
 // The `binnacle.Migration` gRPC service. The cluster version is the only state of a migration, so
 // finalizing is one log entry, which holds for all members and survives restarts.
 import { headerOf, unary, type Registration } from '../../api/index.ts';
-import { majorMinor } from '../../apply/index.ts';
-import { GrpcStatus, StatusError, formatId } from '../../base/index.ts';
+import {
+  clusterVersionOf,
+  compareVersions,
+  majorMinor,
+  GrpcStatus,
+  StatusError,
+  formatId,
+} from '../../base/index.ts';
 import { MigrationService, type MigrationResponse } from '../../wire/gen/migration.ts';
-import { ETCD_VERSION, clusterVersionOf, compareVersions } from '../../server-flags/index.ts';
+import { ETCD_VERSION } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { localVersion } from './member-version.ts';

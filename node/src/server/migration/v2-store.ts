@@ -8,16 +8,11 @@ import {
   type V2Content,
   type ConsistentIndex,
 } from '../../apply/index.ts';
-import { EtcdError, messageOf } from '../../base/index.ts';
+import { compareVersions, EtcdError, messageOf } from '../../base/index.ts';
 import type { SnapshotFiles, WalState } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { ConfChange, EntryType, type Entry } from '../../wire/gen/raft.ts';
-import {
-  ConfigError,
-  MIN_CLUSTER_VERSION,
-  compareVersions,
-  type ServerConfig,
-} from '../../server-flags/index.ts';
+import { ConfigError, MIN_CLUSTER_VERSION, type ServerConfig } from '../../server-flags/index.ts';
 import { changeMembers } from '../member/change-members.ts';
 import { assertNoV2Keys } from './v2-keys.ts';
 

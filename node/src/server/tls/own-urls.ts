@@ -1,6 +1,6 @@
 // Keeps this member's advertised URLs in line with the TLS policy. Peer URLs change through a
 // member update, and client URLs by publishing them. The member ID does not change.
-import { formatId, pause } from '../../base/index.ts';
+import { waitAtMost, backoffDelayMs, formatId, pause } from '../../base/index.ts';
 import { withScheme } from '../../server-flags/tls-policy.ts';
 import { Attributes, ClusterMemberAttrSetRequest } from '../../wire/gen/membership.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
@@ -81,11 +81,12 @@ export class OwnUrls {
     const { membership, localId, world } = this.member;
     const place = membership.list().findIndex((one) => one.id === localId);
     await pause(world.clock, place * STAGGER_MS);
-    for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LAST_RETRY_MS)) {
+    for (let retry = 0; ; retry++) {
       const step = this.stopped ? undefined : this.nextStep();
       if (step === undefined) return;
-      const done = await Promise.race([this.attempt(step), pause(world.clock, ATTEMPT_MS)]);
-      if (done !== true) await pause(world.clock, retryMs);
+      const done = await waitAtMost(world.clock, ATTEMPT_MS, this.attempt(step));
+      if (done !== true)
+        await pause(world.clock, backoffDelayMs(retry, FIRST_RETRY_MS, LAST_RETRY_MS));
     }
   }
 

@@ -1,6 +1,7 @@
 // Decides when this node takes a scheduled backup. The destination is the only record of what is
 // done, so a missed backup is made up for after a restart, and the other nodes step in only if the
 // leader's backup does not appear.
+import { backoffDelayMs } from '../../../base/pause.ts';
 import { nextRunMs, type Schedule } from '../../../kubernetes/schedule.ts';
 
 /** Multiplied by the rank. */
@@ -48,6 +49,6 @@ export class BackupDuty {
       this.failures = 0;
       this.dueMs = nextRunMs(schedule, startedMs);
     } else
-      this.retryAtMs = nowMs() + Math.min(FIRST_RETRY_MS * 2 ** this.failures++, LONGEST_RETRY_MS);
+      this.retryAtMs = nowMs() + backoffDelayMs(this.failures++, FIRST_RETRY_MS, LONGEST_RETRY_MS);
   }
 }
