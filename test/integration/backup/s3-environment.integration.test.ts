@@ -11,8 +11,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { parseS3Url } from '../../../node/src/backup/destinations/s3-url.ts';
-import { S3Destination } from '../../../node/src/backup/destinations/s3.ts';
+import { openDestination } from '../../../node/src/backup/destinations/open-destination.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import {
   makeCertificates,
@@ -69,7 +68,7 @@ describe.skipIf(versitygw === undefined)('the environment of S3 backups', () => 
   async function roundTrip(scheme: 'http' | 'https', bytes = 10, query = ''): Promise<void> {
     const endpoint = `${scheme}://localhost:${servers[scheme].port}`;
     const url = `s3://${BUCKET}/shop?endpoint=${endpoint}&partSizeMiB=5${query}`;
-    const destination = new S3Destination(parseS3Url(url));
+    const destination = await openDestination(url);
     const content = randomBytes(bytes);
     try {
       await destination.prepare();

@@ -13,6 +13,7 @@ import type {
   PageRequest,
   Part,
 } from './cloud-service.ts';
+import { prepareProxy } from './sdk-proxy.ts';
 import { urlOf } from './urls.ts';
 
 const HINTS: Readonly<Record<string, string>> = {
@@ -50,8 +51,7 @@ export function azureService(place: AzureContainer): CloudService {
   return {
     label: urlOf({ kind: 'azure', ...place }),
     where: `container ${container} at ${endpoint}`,
-    endpoint,
-    loginUrls: [authority ?? 'https://login.microsoftonline.com'],
+    proxy: prepareProxy(endpoint, [authority ?? 'https://login.microsoftonline.com']),
     prefix,
     async connect() {
       const { credential, query } = await azureLogin(account, endpoint);

@@ -12,8 +12,6 @@ function destinationWith(connect: () => Partial<CloudClient>, outageMs = 0): Clo
   const service = {
     label: 'gs://backups',
     where: 'bucket backups',
-    endpoint: 'https://storage.example.com',
-    loginUrls: [],
     prefix: '',
     // Each test calls only what it provides.
     connect: async () => ({ remove: async () => {}, ...connect() }) as CloudClient,

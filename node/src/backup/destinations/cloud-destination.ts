@@ -1,26 +1,31 @@
-// Stores backups in Azure Blob Storage or Google Cloud Storage.
+// Stores backups in S3, Azure Blob Storage or Google Cloud Storage.
 import { buffer } from 'node:stream/consumers';
+import { backupOf } from '../manifest.ts';
 import { inPieces } from '../pieces.ts';
 import { CloudRequests, DEFAULT_TIMING, type Timing } from './cloud-requests.ts';
-import type { CloudService, Download } from './cloud-service.ts';
+import type { CloudService, Download, Part } from './cloud-service.ts';
 import type { Destination, Listing } from './destination.ts';
 import { pagedListing } from './paged-listing.ts';
 
 /** A multiple of 256 KiB, as Google requires. Azure's 50,000 blocks hold 780 GiB. */
 const PART_BYTES = 16 << 20;
 /**
- * Both services start a listing at a name, not after it. Appending this character skips the name
+ * Azure and Google start a listing at a name, not after it. Appending this character skips the name
  * itself, because none of Binnacle's names continues with a lower one.
  */
 const SUCCESSOR = '!';
+/** A large upload can take long, and S3 does not report when its last part arrived. */
+const UPLOAD_AGE_MS = 24 * 60 * 60_000;
 
 export class CloudDestination implements Destination {
   readonly label: string;
+  private readonly service: CloudService;
   private readonly prefix: string;
   private readonly requests: CloudRequests;
 
   constructor(service: CloudService, timing: Partial<Timing> = {}) {
     this.label = service.label;
+    this.service = service;
     this.prefix = service.prefix === '' ? '' : `${service.prefix}/`;
     this.requests = new CloudRequests(service, { ...DEFAULT_TIMING, ...timing });
   }
@@ -39,23 +44,34 @@ export class CloudDestination implements Destination {
       );
       const objects = page.objects.map((one) => ({ ...one, name: one.name.slice(prefix.length) }));
       return { objects, token: page.token };
-    });
+    }, !this.service.cannotSeek);
   }
 
   async write(name: string, content: AsyncIterable<Uint8Array>): Promise<void> {
     const key = this.prefix + name;
+    const { partBytes = PART_BYTES, parallelParts = 1 } = this.service;
+    const sending: Promise<void>[] = [];
     let uploadId: string | undefined;
     let index = 0;
-    for await (const { bytes, isLast } of inPieces(content, PART_BYTES)) {
-      if (index === 0 && isLast) return this.put(name, bytes);
-      uploadId ??= await this.requests.send('write', (client) => client.startUpload(key));
-      const part = { key, uploadId, index, offset: index * PART_BYTES, bytes, isLast };
-      await this.requests.send(
-        'write',
-        (client, signal) => client.sendPart(part, signal),
-        bytes.length,
-      );
-      index++;
+    try {
+      for await (const { bytes, isLast } of inPieces(content, partBytes)) {
+        if (index === 0 && isLast) return await this.put(name, bytes);
+        uploadId ??= await this.requests.send('write', (client, signal) =>
+          client.startUpload(key, signal),
+        );
+        if (isLast) await Promise.all(sending);
+        sending.push(
+          this.sendPart({ key, uploadId, index, offset: index * partBytes, bytes, isLast }),
+        );
+        if (sending.length === parallelParts) await sending.shift();
+        index++;
+      }
+      await Promise.all(sending);
+    } catch (error) {
+      await Promise.allSettled(sending);
+      // Otherwise a later sweep aborts it.
+      if (uploadId !== undefined) await this.abort(key, uploadId).catch(() => {});
+      throw error;
     }
   }
 
@@ -98,12 +114,42 @@ export class CloudDestination implements Destination {
     );
   }
 
-  /** Both services hide an unfinished upload, and discard it after a week. */
-  async sweep(): Promise<number> {
-    return 0;
+  /** Azure and Google hide an unfinished upload, and discard it after a week. */
+  async sweep(agreedMs: () => Promise<number>): Promise<number> {
+    const { prefix } = this;
+    const uploads = await this.requests.send('list', async (client, signal) =>
+      client.listUploads?.(prefix, signal),
+    );
+    let swept = 0;
+    for (const { key, uploadId, startedAtMs } of uploads ?? []) {
+      // Other programs may upload to the same bucket.
+      if (!key.startsWith(prefix) || backupOf(key.slice(prefix.length)) === undefined) continue;
+      const expiryMs = startedAtMs + UPLOAD_AGE_MS;
+      if (expiryMs > Date.now() || expiryMs > (await agreedMs())) continue;
+      if (await this.abort(key, uploadId)) swept++;
+    }
+    return swept;
   }
 
-  close(): void {}
+  close(): void {
+    this.service.close?.();
+  }
+
+  private sendPart(part: Part): Promise<void> {
+    const sent = this.requests.send(
+      'write',
+      (client, signal) => client.sendPart(part, signal),
+      part.bytes.length,
+    );
+    sent.catch(() => {}); // it may fail before it is awaited
+    return sent;
+  }
+
+  private abort(key: string, uploadId: string): Promise<boolean | undefined> {
+    return this.requests.send('delete from', async (client, signal) =>
+      client.abortUpload?.(key, uploadId, signal),
+    );
+  }
 
   private async *piecesOf({ body, isRange }: Download, from: number): AsyncGenerator<Buffer> {
     // A proxy may ignore the range.

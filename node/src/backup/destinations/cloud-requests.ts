@@ -1,12 +1,11 @@
 // Timeouts, retries and error messages for a cloud's requests. The SDKs' own retries are off: they
-// differ in what they repeat, and neither notices a connection that has stalled.
+// differ in what they repeat, and do not notice a connection that has stalled.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { backoffDelayMs, messageOf } from '../../base/index.ts';
-import type { ProxySetting } from '../../platform/proxy-settings.ts';
+import { waitAtMost, backoffDelayMs, messageOf } from '../../base/index.ts';
+import { realClock } from '../../platform/real-clock.ts';
 import { BackupError, ImmutableError, isBackupError } from '../errors.ts';
 import { IdentityError, oneLine, type CloudClient, type CloudService } from './cloud-service.ts';
 import { networkHint, proxyHint } from './network-hints.ts';
-import { prepareProxy } from './sdk-proxy.ts';
 
 export interface Timing {
   /** For how long to repeat a request that fails with transient errors. */
@@ -30,23 +29,21 @@ const SLOWEST_BYTES_PER_MS = 64;
  */
 const RELOAD_INTERVAL_MS = 1_000;
 const THROTTLED = [429, 503];
-const TRANSIENT = [408, 500, 502, 504, ...THROTTLED];
+/** Not Implemented and Insufficient Storage. */
+const PERMANENT = [501, 507];
 
 class TimeoutError extends Error {}
 
 export class CloudRequests {
   private readonly service: CloudService;
   private readonly timing: Timing;
-  private readonly proxy: ProxySetting | undefined;
   private client: Promise<CloudClient> | undefined;
-  private connectedAtMs = 0;
+  private reloadedAtMs = -Infinity;
   private hasSucceeded = false;
 
-  /** @throws BackupError Destination */
   constructor(service: CloudService, timing: Timing) {
     this.service = service;
     this.timing = timing;
-    this.proxy = prepareProxy(service.endpoint, service.loginUrls);
   }
 
   /**
@@ -89,23 +86,18 @@ export class CloudRequests {
 
   async timed<T>(work: (signal: AbortSignal) => Promise<T>, bodyBytes = 0): Promise<T> {
     const aborter = new AbortController();
-    const expired = Promise.withResolvers<never>();
-    const expire = (): void => {
-      expired.reject(new TimeoutError('the request timed out'));
-      aborter.abort();
-    };
-    const timer = setTimeout(expire, this.timing.silenceMs + bodyBytes / SLOWEST_BYTES_PER_MS);
-    try {
-      return await Promise.race([expired.promise, work(aborter.signal)]);
-    } finally {
-      clearTimeout(timer);
-    }
+    const limitMs = this.timing.silenceMs + bodyBytes / SLOWEST_BYTES_PER_MS;
+    const finished = work(aborter.signal).then((result) => ({ result }));
+    const outcome = await waitAtMost(realClock, limitMs, finished);
+    if (outcome !== undefined) return outcome.result;
+    aborter.abort();
+    throw new TimeoutError('the request timed out');
   }
 
   explain(what: string, error: unknown): BackupError {
     if (isBackupError(error)) return error;
-    const { proxy, service } = this;
-    const { where } = service;
+    const { service } = this;
+    const { where, proxy } = service;
     if (error instanceof IdentityError)
       return new BackupError('Destination', `cannot ${what} ${where}: ${error.message}`);
     const { status, code, message, isMissing, isImmutable, hint } = service.failureOf(error);
@@ -124,34 +116,33 @@ export class CloudRequests {
   }
 
   private connected(): Promise<CloudClient> {
-    if (this.client === undefined) {
-      this.connectedAtMs = performance.now();
-      this.client = this.service.connect();
-    }
-    return this.client;
+    return (this.client ??= this.service.connect());
   }
 
   /**
    * A credentials file may have been replaced. Returns whether the next attempt has a new client.
    */
   private reloads(used: Promise<CloudClient>, error: unknown): boolean {
-    const { status, isImmutable } = this.service.failureOf(error);
-    const isRejected = error instanceof IdentityError || [401, 403].includes(status);
-    if (!isRejected || isImmutable) return false;
+    const failure = this.service.failureOf(error);
+    const { isRejected = [401, 403].includes(failure.status) } = failure;
+    if (!(isRejected || error instanceof IdentityError) || failure.isImmutable) return false;
     if (used !== this.client) return true;
-    if (performance.now() - this.connectedAtMs < RELOAD_INTERVAL_MS) return false;
+    if (performance.now() - this.reloadedAtMs < RELOAD_INTERVAL_MS) return false;
+    this.reloadedAtMs = performance.now();
     this.client = undefined;
     return true;
   }
 
   private isWorthRepeating(error: unknown, attempt: number, deadlineMs: number): boolean {
+    if (isBackupError(error)) return false;
     const isInOutage = performance.now() < deadlineMs;
     // Until a request has succeeded, these errors more likely mean wrong settings than an outage.
     if (error instanceof IdentityError) return this.hasSucceeded && isInOutage;
     if (error instanceof TimeoutError && !this.hasSucceeded) return false;
-    const { status } = this.service.failureOf(error);
+    const { status, isTransient } = this.service.failureOf(error);
     if (status < 300) return attempt < MAX_ATTEMPTS || (this.hasSucceeded && isInOutage);
     const attempts = THROTTLED.includes(status) ? MAX_THROTTLED_ATTEMPTS : MAX_ATTEMPTS;
-    return TRANSIENT.includes(status) && (attempt < attempts || isInOutage);
+    const mayPass = status >= 500 ? !PERMANENT.includes(status) : [408, 429].includes(status);
+    return (mayPass || isTransient === true) && (attempt < attempts || isInOutage);
   }
 }

@@ -1,6 +1,7 @@
 // What CloudDestination needs from a cloud's SDK. Each method makes one attempt; keys include the
 // prefix.
 import type { Readable } from 'node:stream';
+import type { ProxySetting } from '../../platform/proxy-settings.ts';
 import type { StoredObject } from './destination.ts';
 
 export interface PageRequest {
@@ -31,6 +32,12 @@ export interface Part {
   readonly isLast: boolean;
 }
 
+export interface Upload {
+  readonly key: string;
+  readonly uploadId: string;
+  readonly startedAtMs: number;
+}
+
 export interface Download {
   readonly body: Readable;
   /** False if the body starts at the first byte. */
@@ -41,10 +48,14 @@ export interface CloudClient {
   list(request: PageRequest, signal: AbortSignal): Promise<Page>;
   put(key: string, bytes: Buffer, signal: AbortSignal): Promise<void>;
   /** Returns the upload's ID, which may be a secret. */
-  startUpload(key: string): Promise<string>;
+  startUpload(key: string, signal: AbortSignal): Promise<string>;
   sendPart(part: Part, signal: AbortSignal): Promise<void>;
   download(key: string, from: number, signal: AbortSignal): Promise<Download>;
   remove(key: string, signal: AbortSignal): Promise<void>;
+  /** These two are for a service that keeps unfinished uploads until they are aborted. */
+  listUploads?(prefix: string, signal: AbortSignal): Promise<Upload[]>;
+  /** Returns false if the upload no longer exists. */
+  abortUpload?(key: string, uploadId: string, signal: AbortSignal): Promise<boolean>;
 }
 
 export interface Failure {
@@ -57,6 +68,10 @@ export interface Failure {
   readonly isMissing: boolean;
   /** The object exists, and may not be changed in this way. */
   readonly isImmutable?: boolean;
+  /** The credentials are not accepted. By default, that is status 401 or 403. */
+  readonly isRejected?: boolean;
+  /** Another attempt may succeed, although the status does not suggest it. */
+  readonly isTransient?: boolean;
   readonly hint: string | undefined;
 }
 
@@ -64,9 +79,13 @@ export interface CloudService {
   readonly label: string;
   /** Names the bucket in messages. */
   readonly where: string;
-  readonly endpoint: string;
-  /** Where the SDK may request tokens. */
-  readonly loginUrls: readonly string[];
+  /** The proxy of the latest request, for messages. */
+  readonly proxy?: ProxySetting | undefined;
+  readonly partBytes?: number;
+  /** How many parts may be sent at once. The last is sent alone. */
+  readonly parallelParts?: number;
+  /** Whether a listing can only start at the first name. */
+  readonly cannotSeek?: boolean;
   /** Without leading or trailing slashes. */
   readonly prefix: string;
   /**
@@ -75,6 +94,7 @@ export interface CloudService {
    */
   connect(): Promise<CloudClient>;
   failureOf(error: unknown): Failure;
+  close?(): void;
 }
 
 /**

@@ -16,6 +16,7 @@ import {
 } from './cloud-service.ts';
 import { GcsTransfers } from './gcs-transfers.ts';
 import { proxyOf } from './sdk-proxy.ts';
+import { prepareProxy } from './sdk-proxy.ts';
 import { urlOf } from './urls.ts';
 
 const LOGIN_URLS = ['oauth2', 'www', 'sts', 'iamcredentials'].map(
@@ -37,8 +38,7 @@ export function gcsService(place: GcsBucket): CloudService {
   return {
     label: urlOf({ kind: 'gcs', ...place }),
     where: `bucket ${place.bucket} at ${endpoint}`,
-    endpoint,
-    loginUrls: LOGIN_URLS,
+    proxy: prepareProxy(endpoint, LOGIN_URLS),
     prefix: place.prefix,
     connect: async () => new GcsClient(endpoint, place.bucket),
     failureOf,

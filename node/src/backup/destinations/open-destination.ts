@@ -17,8 +17,8 @@ import { URL_FORMS, parseAzureUrl, parseGcsUrl, serviceOf } from './urls.ts';
 export async function openDestination(url: string, outageMs = 0): Promise<Destination> {
   const service = serviceOf(url);
   if (service === 's3') {
-    const { S3Destination } = await import('./s3.ts');
-    return new S3Destination(parseS3Url(url), undefined, outageMs);
+    const { s3Service, S3_SILENCE_MS } = await import('./s3.ts');
+    return new CloudDestination(s3Service(parseS3Url(url)), { outageMs, silenceMs: S3_SILENCE_MS });
   }
   if (service !== undefined) {
     const cloud =

@@ -35,7 +35,12 @@ async function refusalOf(error: unknown): Promise<IdentityError | undefined> {
       `AWS refused to issue credentials for the role${role && ` ${role}`}. Check its trust policy, which on Kubernetes must allow the ServiceAccount NAME-backup`,
       `${messageOf(error)} (${name})`,
     );
-  if (name !== 'CredentialsProviderError' || !agent) return undefined;
+  if (name !== 'CredentialsProviderError') return undefined;
+  if (!agent)
+    return new IdentityError(
+      'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or on Kubernetes bind the ServiceAccount NAME-backup to an IAM role and restart the pod',
+      messageOf(error),
+    );
   return new IdentityError(
     "the EKS Pod Identity agent (AWS_CONTAINER_CREDENTIALS_FULL_URI) issued no credentials. Check that it is reachable, the association of the ServiceAccount NAME-backup, and the role's trust policy",
     await agentReason(agent).catch(messageOf),

@@ -1,12 +1,19 @@
 // Turns S3 errors into actionable messages.
 import { withoutAdvice } from '../../base/index.ts';
-import { BackupError, ImmutableError } from '../errors.ts';
-import type { ProxySetting } from '../../platform/proxy-settings.ts';
-import { IdentityError } from './cloud-service.ts';
-import { networkHint, proxyHint } from './network-hints.ts';
+import type { Failure } from './cloud-service.ts';
+import { networkHint } from './network-hints.ts';
 import type { S3Location } from './s3-url.ts';
 
-const MIB = 1 << 20;
+/** S3 sends these error codes with status 400. */
+const REJECTED_TOKEN = ['ExpiredToken', 'InvalidToken', 'TokenRefreshRequired'];
+const TRANSIENT = [
+  'IncompleteBody',
+  'BadDigest',
+  'RequestTimeout',
+  'Throttling',
+  'ThrottlingException',
+  'SlowDown',
+];
 const TOO_LARGE =
   'the request is too large for the S3 server or a proxy in front of it: lower partSizeMiB, or raise the size limit';
 
@@ -26,7 +33,7 @@ export interface S3Failure {
   readonly code?: string;
   /** Set when a proxy rejected CONNECT. */
   readonly statusCode?: number;
-  readonly $metadata?: { readonly httpStatusCode?: number };
+  readonly $metadata?: { readonly httpStatusCode?: number; readonly clockSkewCorrected?: true };
 }
 
 /** A successful response that did not come from an S3 server. */
@@ -40,38 +47,22 @@ export function isMissing(error: unknown): boolean {
   return name === 'NoSuchKey' || (name === 'NotFound' && $metadata?.httpStatusCode === 404);
 }
 
-/** Returns a BackupError unchanged. */
-export function explainS3(
-  what: string,
-  error: unknown,
-  place: S3Location,
-  proxy?: ProxySetting,
-): BackupError {
-  if (error instanceof BackupError) return error;
+export function s3FailureOf(error: unknown, place: S3Location): Failure {
   const failure = error as S3Failure; // all fields are optional, so any thrown value fits
-  const where = `bucket ${place.bucket}${place.endpoint === '' ? '' : ` at ${place.endpoint}`}`;
-  const { name = '', code = '', statusCode = failure.$metadata?.httpStatusCode } = failure;
-  const cause = { cause: error };
-  if (error instanceof IdentityError) {
-    return new BackupError('Destination', `cannot ${what} ${where}: ${error.message}`, cause);
-  }
-  if (isMissing(error)) {
-    return new BackupError('NotFound', `the object does not exist in ${where}`, cause);
-  }
-  if (IMMUTABLE.test(`${name} ${failure.message}`))
-    return new ImmutableError(what, where, wordsOf(failure, error));
-  if (name === 'InvalidRange') {
-    return new BackupError(
-      'Damaged',
-      `the object in ${where} is shorter than what was saved`,
-      cause,
-    );
-  }
-  const hint = (proxy && proxyHint(code, statusCode, proxy)) ?? hintOf(failure, place);
-  const said = wordsOf(failure, error);
-  const text = hint === undefined ? said : said === '' ? hint : `${hint}. Details: ${said}`;
-  const route = proxy === undefined ? '' : ` through the proxy ${proxy.url.origin}`;
-  return new BackupError('Destination', `cannot ${what} ${where}${route}: ${text}`, cause);
+  const { name = '', code = '', $metadata } = failure;
+  const status = failure.statusCode ?? $metadata?.httpStatusCode ?? 0;
+  // The same client then signs with the server's time.
+  const wasSkewed = $metadata?.clockSkewCorrected === true;
+  return {
+    status,
+    code,
+    message: wordsOf(failure, error),
+    isMissing: isMissing(error),
+    isImmutable: IMMUTABLE.test(`${name} ${failure.message}`),
+    isRejected: !wasSkewed && ([401, 403].includes(status) || REJECTED_TOKEN.includes(name)),
+    isTransient: wasSkewed || TRANSIENT.includes(name),
+    hint: hintOf(failure, place),
+  };
 }
 
 /**
@@ -90,9 +81,6 @@ function hintOf(failure: S3Failure, place: S3Location): string | undefined {
   if (/\bkms:|KMS key/i.test(message) || name.startsWith('KMS.')) {
     return "the bucket's KMS key cannot be used: the credentials need kms:GenerateDataKey and kms:Decrypt on it";
   }
-  if (/^Exceeded \d+ parts/.test(message)) {
-    return `the backup exceeds the S3 limit on the number of parts: set partSizeMiB higher than ${place.partBytes / MIB}`;
-  }
   return hintByName(name, place) ?? networkHint(code) ?? hintByStatus(status);
 }
 
@@ -108,8 +96,6 @@ function hintByName(name: string, place: S3Location): string | undefined {
       return 'the credentials have expired: update the credentials file, which is read again, or restart with a new AWS_SESSION_TOKEN';
     case 'AccessDenied':
       return 'access denied: the credentials need s3:ListBucket, GetObject, PutObject, DeleteObject, AbortMultipartUpload and ListBucketMultipartUploads';
-    case 'CredentialsProviderError':
-      return 'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or on Kubernetes bind the ServiceAccount NAME-backup to an IAM role and restart the pod';
     case 'PermanentRedirect':
     case 'AuthorizationHeaderMalformed':
       return `the bucket is not in ${place.region || 'the region from AWS_REGION, the AWS profile or the default'}: set region=… in the URL`;

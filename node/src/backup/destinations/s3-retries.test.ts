@@ -94,7 +94,7 @@ test('a listing that a proxy has cut short is not taken for complete', async () 
   expect(await names(await failing([cut]))).toEqual(['a', 'b']);
 });
 
-test('an outage is waited out beyond the retries of the SDK', async () => {
+test('an outage is waited out beyond the usual attempts', async () => {
   const down: Fault = (response) => fail(response, 503, 'ServiceUnavailable');
   const destination = await failing(Array.from({ length: 6 }, () => down));
   expect(await names(destination)).toEqual(['a', 'b']);
@@ -111,7 +111,8 @@ test('an outage that lasts is reported, and a permanent error is not retried', a
   for (status of [400, 403, 501, 507]) {
     requests = 0;
     await expect(destination.get('a')).rejects.toThrow('Broken');
-    expect(requests).toBe(1);
+    // The credentials are read again once.
+    expect(requests).toBe(status === 403 ? 2 : 1);
   }
 });
 

@@ -16,11 +16,6 @@ export class S3Transport {
   lastProxy: ProxySetting | undefined;
   /** By proxy URL; the empty string is for direct connections. */
   private readonly handlers = new Map<string, NodeHttpHandler>();
-  private readonly silenceTimeoutMs: number;
-
-  constructor(silenceTimeoutMs: number) {
-    this.silenceTimeoutMs = silenceTimeoutMs;
-  }
 
   async handle(...[request, options]: Parameters<Handle>): ReturnType<Handle> {
     try {
@@ -39,17 +34,12 @@ export class S3Transport {
   }
 
   private createHandler(proxyUrl: string): NodeHttpHandler {
-    // The handler's requestTimeout would only log a warning.
-    const timeouts = {
-      connectionTimeout: CONNECT_TIMEOUT_MS,
-      socketTimeout: this.silenceTimeoutMs,
-    };
     const proxyEnv = proxyUrl === '' ? {} : { HTTP_PROXY: proxyUrl, HTTPS_PROXY: proxyUrl };
     const options = { keepAlive: true, proxyEnv };
     // Pass agents rather than their options. Otherwise the SDK sends large uploads through a new
     // agent, which bypasses the proxy.
     return new NodeHttpHandler({
-      ...timeouts,
+      connectionTimeout: CONNECT_TIMEOUT_MS,
       httpAgent: new http.Agent(options),
       // NODE_EXTRA_CA_CERTS may hold only an intermediate CA.
       httpsAgent: new HttpsAgent({ ...options, allowPartialTrustChain: true }),

@@ -5,15 +5,16 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { explainS3 } from './s3-errors.ts';
-import { S3Destination } from './s3.ts';
+import { CloudDestination } from './cloud-destination.ts';
+import { s3FailureOf } from './s3-errors.ts';
+import { s3Service } from './s3.ts';
 import { parseS3Url } from './s3-url.ts';
 
-const SILENCE_TIMEOUT_MS = 200;
+const SILENCE_TIMEOUT_MS = 1_000;
 const MIB = 1 << 20;
 
 let server: Server;
-let destination: S3Destination | undefined;
+let destination: CloudDestination | undefined;
 let respond: (request: IncomingMessage, response: ServerResponse) => Promise<void> | void;
 
 beforeEach(async () => {
@@ -31,10 +32,10 @@ afterEach(() => {
   server.close();
 });
 
-function open(silenceTimeoutMs?: number, bucket = 'backups'): S3Destination {
+function open(silenceMs = 60_000, bucket = 'backups'): CloudDestination {
   const { port } = server.address() as AddressInfo; // it listens on TCP
   const place = parseS3Url(`s3://${bucket}/shop?endpoint=http://127.0.0.1:${port}&partSizeMiB=5`);
-  return (destination = new S3Destination(place, silenceTimeoutMs));
+  return (destination = new CloudDestination(s3Service(place), { silenceMs, firstDelayMs: 1 }));
 }
 
 async function* bytes(length: number): AsyncGenerator<Uint8Array, void, undefined> {
@@ -44,9 +45,39 @@ async function* bytes(length: number): AsyncGenerator<Uint8Array, void, undefine
 test('a request without a response is retried', async () => {
   let requests = 0;
   respond = (_, response) => {
-    if (++requests > 1) response.end('manifest');
+    if (++requests !== 2) response.end('manifest');
   };
-  expect(Buffer.from(await open(SILENCE_TIMEOUT_MS).get('a')).toString()).toBe('manifest');
+  const bucket = open(SILENCE_TIMEOUT_MS);
+  await bucket.get('a');
+  expect(Buffer.from(await bucket.get('a')).toString()).toBe('manifest');
+});
+
+test("a request is signed again with the server's time if the clocks differ", async () => {
+  const serverTime = new Date(Date.now() + 400 * 86_400_000);
+  respond = ({ headers }, response) => {
+    response.setHeader('date', serverTime.toUTCString());
+    if (String(headers['x-amz-date']).startsWith(String(serverTime.getUTCFullYear())))
+      response.end('manifest');
+    else response.writeHead(403).end('<Error><Code>RequestTimeTooSkewed</Code></Error>');
+  };
+  expect(Buffer.from(await open().get('a')).toString()).toBe('manifest');
+});
+
+test('an upload whose input fails is aborted, and the error is that of the input', async () => {
+  const methods: string[] = [];
+  respond = async (request, response) => {
+    await buffer(request);
+    methods.push(request.method!);
+    const started =
+      '<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>';
+    response.setHeader('etag', '"1"').end(request.method === 'POST' ? started : '');
+  };
+  async function* failing() {
+    yield* bytes(11 * MIB);
+    throw new Error('the member stopped');
+  }
+  await expect(open().write('a', failing())).rejects.toThrow(/^the member stopped$/);
+  expect(methods).toEqual(['POST', 'PUT', 'PUT', 'DELETE']);
 });
 
 test('an interrupted manifest read is retried, so that one failure does not fail the listing', async () => {
@@ -202,12 +233,11 @@ test('an unknown CA suggests NODE_EXTRA_CA_CERTS rather than a Node option', () 
     ),
     { code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' },
   );
-  const { message } = explainS3(
-    'reach',
+  const { message, hint } = s3FailureOf(
     error,
     parseS3Url('s3://b?endpoint=https://s3.example.com'),
   );
-  expect(message).toContain('set NODE_EXTRA_CA_CERTS to the CA file');
+  expect(hint).toContain('set NODE_EXTRA_CA_CERTS to the CA file');
   expect(message).not.toContain('--use-system-ca');
 });
 
