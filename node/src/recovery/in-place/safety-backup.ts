@@ -1,10 +1,12 @@
 // The safety backup of an in-place restore. Every acknowledged write ends up either in this backup
 // or in the cluster that keeps running.
-import { messageOf } from '../../base/index.ts';
+import { waitAtMost, messageOf } from '../../base/index.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
 import type { Destination } from '../../backup/destinations/destination.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
+import { unlessAborted } from '../../client/retry.ts';
+import { realClock } from '../../platform/real-clock.ts';
 import { HeldWrites } from './held-writes.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 import type { RestorePlan } from './plan.ts';
@@ -75,27 +77,11 @@ export async function saveForSafety(
   }
 }
 
-/** Stops waiting for the work, which ends with the process. */
-export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  return new Promise((resolve, reject) => {
-    work.then(resolve, reject);
-    signal?.throwIfAborted();
-    signal?.addEventListener('abort', () => reject(signal.reason));
-  });
-}
-
 async function inTime(saving: Promise<Manifest>): Promise<Manifest> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    const error = new BackupError(
-      'Destination',
-      `the safety backup took more than ${LONGEST_SAVE_MS / 60_000} minutes, and writes cannot be paused for longer. Stop the writers, take a backup, and restore with --no-safety-backup`,
-    );
-    timer = setTimeout(() => reject(error), LONGEST_SAVE_MS);
-  });
-  try {
-    return await Promise.race([saving, late]);
-  } finally {
-    clearTimeout(timer);
-  }
+  const saved = await waitAtMost(realClock, LONGEST_SAVE_MS, saving);
+  if (saved !== undefined) return saved;
+  throw new BackupError(
+    'Destination',
+    `the safety backup took more than ${LONGEST_SAVE_MS / 60_000} minutes, and writes cannot be paused for longer. Stop the writers, take a backup, and restore with --no-safety-backup`,
+  );
 }

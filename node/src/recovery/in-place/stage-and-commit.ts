@@ -8,10 +8,11 @@ import { RealDisk } from '../../platform/real-disk.ts';
 import { commitStaged } from '../../server/index.ts';
 import { openClient } from '../../cluster-access/access.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
+import { unlessAborted } from '../../client/retry.ts';
 import type { HeldWrites } from './held-writes.ts';
 import { slowReadMs, type Staged, type Survey } from '../peer-port.ts';
 import type { Participant, RestorePlan } from './plan.ts';
-import { saveForSafety, unlessAborted, type SafetyOptions } from './safety-backup.ts';
+import { saveForSafety, type SafetyOptions } from './safety-backup.ts';
 import { surveyMembers } from '../../backup/source.ts';
 import type { SnapshotFile } from '../offline/snapshot-file.ts';
 
