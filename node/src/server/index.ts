@@ -19,7 +19,7 @@ export {
   type DataCheckHooks,
 } from '../integrity/index.ts';
 export { clientServices } from './ports/client-services.ts';
-export { BackgroundTasks, taskObservers } from './background/background-tasks.ts';
+export { BackgroundTasks } from './background/background-tasks.ts';
 export { FLAG_SPECS } from '../server-flags/index.ts';
 export { collectFlags, unknownVariables } from '../server-flags/index.ts';
 export { ConfigError } from '../server-flags/index.ts';
@@ -61,12 +61,8 @@ export {
 } from './restore/siblings.ts';
 export { Replay, type ReplayLimit } from './restore/replay.ts';
 export { writeRestoredMember } from './restore/restored-member.ts';
-export {
-  startMember,
-  type ProcessExitHooks,
-  type RunningMember,
-  type StartExtras,
-} from './start-member.ts';
+export { startMember, type RunningMember } from './start-member.ts';
+export type { ProcessExitHooks, StartExtras } from './start-args.ts';
 export { openCertificates, peerTlsOf, type Certificates } from '../tls/index.ts';
 export { BINNACLE_VERSION } from '../server-flags/index.ts';
 export { registerGaugeVec } from '../diagnostics/index.ts';

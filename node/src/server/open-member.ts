@@ -9,7 +9,8 @@ import {
 } from '../integrity/index.ts';
 import { FIRST_ELECTED_TERM } from '../raft/index.ts';
 import { signedTokensOf } from './member/client-identity.ts';
-import { bootstrap, type DataDirOptions } from './data-dir/open-data-dir.ts';
+import { bootstrap } from './data-dir/open-data-dir.ts';
+import type { DataDirOptions } from './data-dir/stores.ts';
 import type { Bootstrapped, MemberDeps } from './member/member-deps.ts';
 import { dataPaths, memberIdOf, type Discover } from '../server-flags/index.ts';
 import { clusterFromSrv } from './data-dir/discovery-srv.ts';
@@ -47,24 +48,13 @@ export interface OpenedMember {
 }
 
 /** What a member is built from, apart from its observers. */
-export type MemberData = Omit<MemberDeps, 'observers'>;
+type MemberData = Omit<MemberDeps, 'observers'>;
 
 /** @throws ConfigError, WalCorruptError, NotRebuiltError */
 export async function openMember(
   options: OpenMemberOptions,
   observers: MemberObservers = {},
 ): Promise<OpenedMember> {
-  const { data, lock } = await openMemberData(options);
-  return { member: new Member({ ...data, observers }), boot: data.boot, lock };
-}
-
-/**
- * The first half of `openMember`, for a caller whose observers need the data.
- * @throws ConfigError, WalCorruptError, NotRebuiltError
- */
-export async function openMemberData(
-  options: OpenMemberOptions,
-): Promise<{ readonly data: MemberData; readonly lock: OpenedMember['lock'] }> {
   const { config, world } = options;
   const { memberDir, database } = dataPaths(config);
   const signedTokens = signedTokensOf(config.authToken, world.clock);
@@ -80,7 +70,7 @@ export async function openMemberData(
       throw error;
     }
   });
-  return { data, lock };
+  return { member: new Member({ ...data, observers: { ...observers } }), boot: data.boot, lock };
 }
 
 async function openData(

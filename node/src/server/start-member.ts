@@ -1,59 +1,26 @@
 // Starts and stops a member's components in the correct order.
-import { formatId, type Logger, type World } from '../base/index.ts';
-import type { ClusterMember } from '../apply/index.ts';
+import { formatId, type Logger } from '../base/index.ts';
 import { healthService, HealthStatus } from '../api/index.ts';
-import type { EventReason } from '../kubernetes/index.ts';
-import {
-  PeerTransport,
-  httpRequester,
-  httpRoutes,
-  type Endpoint,
-  type Router,
-} from '../peer/index.ts';
 import type { HttpHandler } from '../rpc/index.ts';
 import { realWorld, notifyServiceManager } from '../platform/index.ts';
-import { Wal } from '../storage/index.ts';
-import { registerArchiveMetrics } from './archive/metrics.ts';
 import { archiveService } from './archive/service.ts';
-import { Usage, usageObservers, type Audit } from '../policy/index.ts';
-import { prepareProfiles, registerBackupMetrics, type Tracing } from '../diagnostics/index.ts';
-import type { Bootstrapped } from './member/member-deps.ts';
+import { Usage } from '../policy/index.ts';
+import { prepareProfiles } from '../diagnostics/index.ts';
 import { defragmentAtStart } from './background/defragment-at-start.ts';
-import { registerCertificateMetrics } from './metrics/certificate-metrics.ts';
-import { openCertificates, peerTlsOf, type Certificates } from '../tls/index.ts';
+import { openCertificates, type Certificates } from '../tls/index.ts';
 import { ClientPorts } from './ports/client-ports.ts';
-import {
-  BINNACLE_VERSION,
-  ETCD_VERSION,
-  allListenUrls,
-  dataPaths,
-  type Discover,
-  type ServerConfig,
-} from '../server-flags/index.ts';
-import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
-import { registerDataCheckMetrics } from '../integrity/index.ts';
-import { membersFromJson } from '../apply/index.ts';
-import { findData } from './data-dir/found-data.ts';
-import { configOnNode } from '../kubeadm/startup.ts';
-import { PEER_ROUTES } from '../wire/peer-routes.ts';
+import { BINNACLE_VERSION, ETCD_VERSION, type ServerConfig } from '../server-flags/index.ts';
 import { LeaseForwarder } from './peer-api/lease-forwarder.ts';
-import { BackgroundTasks, taskObservers } from './background/background-tasks.ts';
 import { Member } from './member/member.ts';
 import { registerRoutingMetrics } from './metrics/routing-metrics.ts';
 import { Metrics } from './metrics/metrics.ts';
-import { assertNoOldPeers } from './migration/old-peers.ts';
 import { migrationService } from './migration/service.ts';
-import { openMemberData, publish, type MemberData, type MemberExitHooks } from './open-member.ts';
+import { publish } from './open-member.ts';
 import { OwnUrls, advertisedUrls } from './tls/own-urls.ts';
-import { PeerCalls } from './peer-api/peer-calls.ts';
-import { peerEndpoints } from './peer-api/peer-endpoints.ts';
-import { newRouter } from './peer-api/routing.ts';
 import { awaitPeers } from './ports/await-peers.ts';
+import { openComponents, type Components } from './open-components.ts';
+import type { ProcessExitHooks, StartArgs, StartExtras } from './start-args.ts';
 import { Failover } from './ports/failover.ts';
-import { assertPortsFree } from './ports/port-check.ts';
-import { restoreEndpoints } from './restore/routes.ts';
-import { spaceEndpoints } from './space/endpoints.ts';
-import { SpaceManager } from './space/manager.ts';
 import { Startup } from './states/startup.ts';
 import { tlsReport } from './tls/tls-report.ts';
 
@@ -87,44 +54,6 @@ export interface RunningMember {
   stop(transferLeadership?: boolean): Promise<void>;
 }
 
-export interface ProcessExitHooks extends MemberExitHooks {
-  /**
-   * An in-place restore was committed. Restart the process, so that `finishRestore` switches to the
-   * restored data.
-   */
-  readonly onRestore?: () => void;
-  /** The member has stopped to replace its damaged database. Start it again. */
-  readonly onQuarantined?: () => void;
-}
-
-/** Optional inputs from the command that starts the member. */
-export interface StartExtras {
-  /**
-   * TLS certificates for the listeners, owned by the caller. By default the member opens its own.
-   */
-  readonly certificates?: Certificates | undefined;
-  /** The initial members for a member without a log. Replaces --initial-cluster. */
-  readonly bootstrapPlan?: BootstrapPlan | undefined;
-  /** Running members that may have joined after this disk was last written. */
-  readonly knownPeers?: readonly ClusterMember[] | undefined;
-  /**
-   * For --discovery-token: waits until all members have registered, and returns them in
-   * --initial-cluster format.
-   */
-  readonly discover?: Discover | undefined;
-  /** Additional endpoints for the peer port. */
-  readonly peerEndpoints?: ((member: Member) => Endpoint[]) | undefined;
-  /**
-   * Awaited before serving clients. Resolves with false if the member is shutting down and should
-   * not start serving.
-   */
-  readonly beforeServing?: ((member: Member) => Promise<boolean>) | undefined;
-  /**
-   * Receives the reports of the data check and automatic defragmentation, which are also logged.
-   */
-  readonly report?: ((reason: EventReason, message: string) => void) | undefined;
-}
-
 /**
  * Resolves once the member is running. It starts serving clients shortly afterwards.
  * @throws Error with a message for the operator, if possible before anything has been modified
@@ -149,13 +78,9 @@ export async function startMember(
   }
 }
 
-async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember> {
-  const { config, logger, end, certificates, extras, startup } = args;
-  const onCopyReady = (): void => {
-    isServing = false;
-    running.stop().then(end.onQuarantined, end.onFatal);
-  };
-  const components = await openComponents({ ...args, onCopyReady });
+async function run(args: StartArgs): Promise<RunningMember> {
+  const { config, end, certificates, extras, startup } = args;
+  const components = await openComponents(args);
   const { member, tasks, calls, metrics, transport, router, tracing, audit, lock } = components;
   await transport.listen(config.listenPeerUrls);
   const peersHadTime = awaitPeers(member);
@@ -198,6 +123,11 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
     stop: (transferLeadership) => (stopping ??= stop(transferLeadership)),
   };
 
+  void components.copyReady.then(() => {
+    isServing = false;
+    running.stop().then(end.onQuarantined, end.onFatal);
+  });
+
   const clientUrls = () => advertisedUrls(config, certificates.live).client;
   publish(member, clientUrls, () => stopping !== undefined)
     .then(async () => {
@@ -209,15 +139,17 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
       ownUrls?.check();
       await ports.listen();
       isServing = true;
-      logger.info('ready to serve client requests', {
-        'local-member-id': formatId(member.localId),
-      });
-      // Testcontainers waits for this record of etcd's.
-      logger.info('grpc service status changed', { service: '', status: 'SERVING' });
-      await notifyServiceManager('READY=1', logger);
+      await announceReady(member);
     })
     .catch(end.onFatal);
   return running;
+}
+
+function announceReady({ logger, localId }: Member): Promise<void> {
+  logger.info('ready to serve client requests', { 'local-member-id': formatId(localId) });
+  // Testcontainers waits for this record of etcd's.
+  logger.info('grpc service status changed', { service: '', status: 'SERVING' });
+  return notifyServiceManager('READY=1', logger);
 }
 
 function clientPorts(
@@ -278,179 +210,6 @@ function watchTlsPolicy(
       ownUrls.stop();
     },
   };
-}
-
-/** The components that are created before anything starts or listens. */
-type Components = Awaited<ReturnType<typeof openComponents>>;
-
-interface StartArgs {
-  readonly config: ServerConfig;
-  readonly logger: Logger;
-  readonly end: ProcessExitHooks;
-  readonly certificates: Certificates;
-  readonly extras: StartExtras;
-  readonly startup: Startup;
-  readonly onCopyReady: () => void;
-}
-
-async function openComponents(args: StartArgs) {
-  const { config, logger, end, certificates, extras } = args;
-  const world = realWorld();
-  await assertPortsFree(allListenUrls(config));
-  const isNew = !(await Wal.exists(world.disk, dataPaths(config).walDir));
-  const peerTls = peerTlsOf(config, certificates, isNew);
-  const calls = new PeerCalls(httpRequester(peerTls), 5_000 + 2 * config.electionTimeoutMs);
-  args.startup.calls = calls;
-  const metrics = new Metrics(config.metrics);
-  const forUsage = usageObservers(world, config.usageDepth);
-  const { data, lock } = await openMemberData({
-    config: await configOnNode({
-      config,
-      world,
-      logger,
-      startup: args.startup,
-      end,
-      findData: () => findData(world, dataPaths(config), logger),
-      membersAt: async (url) => membersFromJson((await calls.get(url, PEER_ROUTES.members)).body),
-    }),
-    world,
-    logger,
-    end,
-    calls,
-    bootstrapPlan: extras.bootstrapPlan,
-    knownPeers: extras.knownPeers,
-    discover: extras.discover,
-    onDamaged: (reason) => {
-      args.startup.damage = reason;
-      extras.report?.('DataCorrupt', reason);
-    },
-    onRebuilt: (reason) => extras.report?.('DataRebuilt', reason),
-    onWalSync: (durationMs) => {
-      metrics.walSyncSeconds.observe(durationMs / 1000);
-      forUsage.stages.synced(durationMs);
-    },
-    onCommit: (durationMs) => metrics.commitSeconds.observe(durationMs / 1000),
-  });
-  const { boot } = data;
-  await assertNoOldPeers(boot, calls);
-  const audit = await openAudit(data, metrics, () => member.isLeader);
-  const observers = { ...forUsage, ...audit?.observers, ...taskObservers(() => tasks) };
-  const member: Member = new Member({ ...data, observers });
-  metrics.follow(member, boot);
-  registerCertificateMetrics(metrics.registry, certificates);
-  const { backupStatusFile } = member.config;
-  if (backupStatusFile !== '') registerBackupMetrics(metrics.registry, backupStatusFile);
-  const tasks: BackgroundTasks = new BackgroundTasks(member, boot, calls, {
-    onDamaged: (reason) => extras.report?.('DataCorrupt', reason),
-    onCopyReady: args.onCopyReady,
-    onNoMajority: (reason) => extras.report?.('DataNoMajority', reason),
-    onFatal: end.onFatal,
-  });
-  const peers = connectPeers({ ...args, member, boot, tasks, calls, metrics, audit, tls: peerTls });
-  if (config.autoDefragment)
-    tasks.add(
-      new SpaceManager({
-        member,
-        calls,
-        registry: metrics.registry,
-        report: extras.report,
-      }),
-    );
-  registerArchiveMetrics(metrics.registry, tasks.archiving);
-  if (tasks.integrity) registerDataCheckMetrics(metrics.registry, member, tasks.integrity);
-  const tracing = await openTracing(config, world, logger, metrics);
-  return { ...peers, member, lock, tasks, forUsage, calls, metrics, tracing, audit };
-}
-
-/** Loads the tracing code only if tracing is enabled. */
-async function openTracing(
-  { tracing: config }: ServerConfig,
-  world: World,
-  logger: Logger,
-  { registry }: Metrics,
-): Promise<Tracing | undefined> {
-  if (config === undefined) return undefined;
-  const { Tracing } = await import('../diagnostics/tracing/tracing.ts');
-  return new Tracing({ config, world, logger, registry });
-}
-
-async function openAudit(
-  { config, world, logger, state }: MemberData,
-  { registry }: Metrics,
-  isLeader: () => boolean,
-): Promise<Audit | undefined> {
-  if (config.audit === undefined) return undefined;
-  const { Audit } = await import('../policy/audit/audit.ts');
-  const member = {
-    config,
-    world,
-    logger,
-    store: state.store,
-    membership: state.membership,
-    get isLeader() {
-      return isLeader();
-    },
-  };
-  return Audit.open({ config: config.audit, member, registry });
-}
-
-interface TransportDeps extends StartArgs {
-  readonly member: Member;
-  readonly boot: Bootstrapped;
-  readonly calls: PeerCalls;
-  readonly tasks: BackgroundTasks;
-  readonly metrics: Metrics;
-  readonly audit: Audit | undefined;
-  readonly tls: ReturnType<typeof peerTlsOf>;
-}
-
-function connectPeers(deps: TransportDeps): { transport: PeerTransport; router: Router } {
-  const { member, boot, metrics, audit, certificates, tls, end, extras } = deps;
-  const { config, logger, world } = member;
-  // Pods also use these endpoints to recognize the leader's version.
-  const reportsSpace = config.autoDefragment || config.kubernetes !== undefined;
-  const endpoints = [
-    ...peerEndpoints(member),
-    ...deps.tasks.endpoints,
-    ...(reportsSpace ? spaceEndpoints(member) : []),
-    ...restoreEndpoints({ member, boot, restart: end.onRestore }),
-    ...(extras.peerEndpoints?.(member) ?? []),
-  ];
-  const routes = httpRoutes(endpoints, boot.clusterId);
-  const transport = new PeerTransport({
-    memberId: boot.localId,
-    clusterId: boot.clusterId,
-    urls: () => advertisedUrls(config, certificates.live).peer,
-    tls,
-    logger,
-    clock: world.clock,
-    serverVersion: ETCD_VERSION,
-    routes: audit?.routes(routes) ?? routes,
-    metrics: metrics.peer,
-    dialTimeoutMs: 1_000 + config.electionTimeoutMs,
-    linkTimeoutMs: config.raftReadTimeoutMs,
-    writeTimeoutMs: config.raftWriteTimeoutMs,
-    handlers: {
-      process: (messages, from, lane) => router.receive(messages, from, lane),
-      processPart: (from) => router.receivePart(from),
-      peerDown: (id) => router.peerDown(id),
-      called: (id, urls) => member.peerCalled(id, urls),
-      isIdRemoved: (id) => boot.membership.isRemoved(id),
-      reportUnreachable: (id) => member.reportUnreachable(id),
-      proposalUnsent: (message) => member.proposalUnsent(message),
-      reportSnapshot: (id, ok) => member.reportSnapshot(id, ok),
-      saveDatabaseSnapshot: (_from, database, index) => member.snapshots.receive(index, database),
-      selfRemoved: () => end.onRemoved(),
-    },
-  });
-  const router: Router = newRouter({
-    member,
-    calls: deps.calls,
-    direct: transport,
-    endpoints,
-    metrics: metrics.peer,
-  });
-  return { transport, router };
 }
 
 function logStart(config: ServerConfig, logger: Logger): void {

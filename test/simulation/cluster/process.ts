@@ -33,7 +33,6 @@ import {
   peerEndpoints,
   PeerCalls,
   publish,
-  taskObservers,
   type DataCheckHooks,
   type Member,
   type OpenedMember,
@@ -179,10 +178,7 @@ export class SimProcess implements Endpoint {
         onRemoved: () => this.finish('stop', 'removed from the cluster'),
       },
     };
-    const opened = await openMember(
-      options,
-      taskObservers(() => duties),
-    );
+    const opened = await openMember(options);
     const { member, boot } = opened;
     this.opened = opened;
     // Every second member yields after each step of a multi-key operation. All members must still
@@ -194,7 +190,7 @@ export class SimProcess implements Endpoint {
     observer.started(host, incarnation, member.localId, spy.durable.term);
     this.durable = spy.durable;
     this.parts.onOpened(this, member);
-    const duties: BackgroundTasks = new BackgroundTasks(member, boot, calls, this.dataCheckHooks());
+    const duties = new BackgroundTasks(member, boot, calls, this.dataCheckHooks());
     this.duties = duties;
     this.archiving = duties.archiving;
     this.questions = [...peerEndpoints(member, this.parts.version), ...duties.endpoints];

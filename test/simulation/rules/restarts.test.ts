@@ -18,6 +18,9 @@ function report(subject: Subject, term: number, index: number, acknowledgedIndex
       last: { term, index },
       voters: [SELF, A, B].map(formatId),
       appliedIndex: 4,
+      mayBeCommitted: { term, index },
+      commitIndex: 4,
+      isElectable: true,
       acknowledged: hasMatch ? { term, index: acknowledgedIndex } : null,
       members: '[]',
     });

@@ -33,7 +33,6 @@ const SHOWN_TORN_CHARACTERS = 1024;
 
 export interface AuditDeps {
   readonly config: AuditConfig;
-  /** The log is opened before the member is built, and asks `isLeader` only once it runs. */
   readonly member: Pick<
     ObservedMember,
     'config' | 'world' | 'logger' | 'store' | 'membership' | 'isLeader'
@@ -45,7 +44,6 @@ export class Audit {
   readonly records: Records;
   /** For /readyz and /health. Undefined in batch mode, where requests do not depend on the log. */
   readonly readiness: (() => string | undefined) | undefined;
-  /** To build the member with. */
   readonly observers: {
     readonly takeChanges: () => KeyChanges;
     readonly memberJournal: MemberJournal;

@@ -8,22 +8,10 @@ import { CorruptionCheck, Integrity, type DataCheckHooks } from '../../integrity
 import { LeaderTasks } from './leader-tasks.ts';
 import { LogRetention } from './log-retention.ts';
 import type { Member } from '../member/member.ts';
-import type { MemberObservers } from '../member/observers.ts';
 import { MemoryMonitor } from '../memory/monitor.ts';
 import { dataPaths } from '../../server-flags/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import type { Endpoint } from '../../peer/index.ts';
-
-/**
- * The observers that a member with background tasks must be built with.
- * @param tasks called only once the member runs, so the tasks can be created after the member
- */
-export function taskObservers(tasks: () => BackgroundTasks): MemberObservers {
-  return {
-    onTimestamp: (entry) => tasks().archiving.observe(entry),
-    beforeCopy: () => tasks().integrity?.beforeCopy(),
-  };
-}
 
 export class BackgroundTasks {
   readonly archiving: Archiving;
@@ -49,6 +37,10 @@ export class BackgroundTasks {
       this.corruption,
       new MemoryMonitor(member),
     ];
+    member.observe({
+      onTimestamp: (entry) => this.archiving.observe(entry),
+      beforeCopy: () => this.integrity?.beforeCopy(),
+    });
     if (hooks === undefined) return;
     this.integrity = new Integrity(member, boot, calls, hooks);
     const { scrubber } = this.integrity;

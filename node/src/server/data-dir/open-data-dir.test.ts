@@ -9,7 +9,8 @@ import { writeSmallFile } from '../../integrity/history/small-file.ts';
 import { encode } from '../../wire/index.ts';
 import { ConfChange, ConfState, Entry, EntryType, Snapshot } from '../../wire/gen/raft.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
-import { bootstrap, type BootstrapOptions } from './open-data-dir.ts';
+import { bootstrap } from './open-data-dir.ts';
+import type { BootstrapOptions } from './stores.ts';
 import { StateMachine } from '../member/state-machine.ts';
 import { buildConfig } from '../../server-flags/build-config.ts';
 

@@ -193,6 +193,8 @@ export function newTimekeeper(
     logger,
     takesCheckpoints,
     member,
-    journal: observers.leaseJournal,
+    get journal() {
+      return observers.leaseJournal;
+    },
   });
 }

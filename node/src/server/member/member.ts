@@ -46,6 +46,7 @@ import {
 import { DiskMonitor } from './disk-monitor.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { Leadership } from './leadership.ts';
+import type { MemberObservers } from './observers.ts';
 import type { LinearizableReads } from './linearizable-read.ts';
 import type { MemberDeps } from './member-deps.ts';
 import type { MemberTransport } from './member-transport.ts';
@@ -375,6 +376,11 @@ export class Member implements MemberApi {
 
   defragment(): Promise<void> {
     return this.state.backend.defragment();
+  }
+
+  /** Call before `start`, for observers that need the member itself. */
+  observe(observers: Omit<MemberObservers, 'stages'>): void {
+    Object.assign(this.deps.observers, observers);
   }
 
   /**

@@ -1,10 +1,10 @@
-// What other modules observe in a member. The member is given these when it is built, and runs the
-// same without any of them.
+// What other modules observe in a member. The member runs the same without any of them.
 import type { KeyChanges, WorkSampler } from '../../base/index.ts';
 import type { LeaseJournal } from '../../lease/index.ts';
 import type { MemberJournal, RequestStages } from '../../policy/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
 
+/** `stages` must be given when the member is built. The others can be added before it starts. */
 export interface MemberObservers {
   /** Records when requests are proposed, confirmed and applied, to explain slow ones. */
   readonly stages?: RequestStages | undefined;

@@ -95,7 +95,9 @@ export function reconfigurationOf(
       id === replica.status.id ? 1 : replica.matchOf(id) / replica.log.committed,
     configure: (change) => member.proposer.configure(change),
     requestTimeoutMs: member.requestTimeoutMs,
-    journal: observers.memberJournal,
+    get journal() {
+      return observers.memberJournal;
+    },
     promoteOnLeader: async (id) => {
       const leader = member.membership.get(replica.leader);
       if (leader === undefined) throw new EtcdError('NoLeader');

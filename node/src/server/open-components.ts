@@ -1,0 +1,119 @@
+// Builds a member and its components. Nothing starts or listens yet.
+import type { Logger, World } from '../base/index.ts';
+import { httpRequester } from '../peer/index.ts';
+import { realWorld } from '../platform/index.ts';
+import { Wal } from '../storage/index.ts';
+import { registerArchiveMetrics } from './archive/metrics.ts';
+import { usageObservers, type Audit } from '../policy/index.ts';
+import { registerBackupMetrics, type Tracing } from '../diagnostics/index.ts';
+import { registerCertificateMetrics } from './metrics/certificate-metrics.ts';
+import { peerTlsOf } from '../tls/index.ts';
+import { allListenUrls, dataPaths, type ServerConfig } from '../server-flags/index.ts';
+import { registerDataCheckMetrics } from '../integrity/index.ts';
+import { membersFromJson } from '../apply/index.ts';
+import { findData } from './data-dir/found-data.ts';
+import { configOnNode } from '../kubeadm/startup.ts';
+import { PEER_ROUTES } from '../wire/peer-routes.ts';
+import { BackgroundTasks } from './background/background-tasks.ts';
+import { Member } from './member/member.ts';
+import { Metrics } from './metrics/metrics.ts';
+import { assertNoOldPeers } from './migration/old-peers.ts';
+import { openMember, type OpenMemberOptions } from './open-member.ts';
+import { PeerCalls } from './peer-api/peer-calls.ts';
+import { assertPortsFree } from './ports/port-check.ts';
+import { SpaceManager } from './space/manager.ts';
+import { connectPeers } from './connect-peers.ts';
+import type { StartArgs } from './start-args.ts';
+
+/** The components that are created before anything starts or listens. */
+export type Components = Awaited<ReturnType<typeof openComponents>>;
+
+export async function openComponents(args: StartArgs) {
+  const { config, logger, end, certificates, extras } = args;
+  const world = realWorld();
+  await assertPortsFree(allListenUrls(config));
+  const isNew = !(await Wal.exists(world.disk, dataPaths(config).walDir));
+  const peerTls = peerTlsOf(config, certificates, isNew);
+  const calls = new PeerCalls(httpRequester(peerTls), 5_000 + 2 * config.electionTimeoutMs);
+  args.startup.calls = calls;
+  const metrics = new Metrics(config.metrics);
+  const forUsage = usageObservers(world, config.usageDepth);
+  const options: OpenMemberOptions = {
+    config: await configOnNode({
+      config,
+      world,
+      logger,
+      startup: args.startup,
+      end,
+      findData: () => findData(world, dataPaths(config), logger),
+      membersAt: async (url) => membersFromJson((await calls.get(url, PEER_ROUTES.members)).body),
+    }),
+    world,
+    logger,
+    end,
+    calls,
+    bootstrapPlan: extras.bootstrapPlan,
+    knownPeers: extras.knownPeers,
+    discover: extras.discover,
+    onDamaged: (reason) => {
+      args.startup.damage = reason;
+      extras.report?.('DataCorrupt', reason);
+    },
+    onRebuilt: (reason) => extras.report?.('DataRebuilt', reason),
+    onWalSync: (durationMs) => {
+      metrics.walSyncSeconds.observe(durationMs / 1000);
+      forUsage.stages.synced(durationMs);
+    },
+    onCommit: (durationMs) => metrics.commitSeconds.observe(durationMs / 1000),
+  };
+  const { member, boot, lock } = await openMember(options, forUsage);
+  await assertNoOldPeers(boot, calls);
+  const audit = await openAudit(member, metrics);
+  metrics.follow(member, boot);
+  registerCertificateMetrics(metrics.registry, certificates);
+  const { backupStatusFile } = member.config;
+  if (backupStatusFile !== '') registerBackupMetrics(metrics.registry, backupStatusFile);
+  // An intact database has been downloaded, and the member must restart to use it.
+  const { promise: copyReady, resolve: onCopyReady } = Promise.withResolvers<void>();
+  const tasks = new BackgroundTasks(member, boot, calls, {
+    onDamaged: (reason) => extras.report?.('DataCorrupt', reason),
+    onCopyReady,
+    onNoMajority: (reason) => extras.report?.('DataNoMajority', reason),
+    onFatal: end.onFatal,
+  });
+  const peers = connectPeers({ ...args, member, boot, tasks, calls, metrics, audit, tls: peerTls });
+  if (config.autoDefragment)
+    tasks.add(
+      new SpaceManager({
+        member,
+        calls,
+        registry: metrics.registry,
+        report: extras.report,
+      }),
+    );
+  registerArchiveMetrics(metrics.registry, tasks.archiving);
+  if (tasks.integrity) registerDataCheckMetrics(metrics.registry, member, tasks.integrity);
+  const tracing = await openTracing(config, world, logger, metrics);
+  return { ...peers, member, lock, tasks, forUsage, calls, metrics, tracing, audit, copyReady };
+}
+
+/** Loads the tracing code only if tracing is enabled. */
+async function openTracing(
+  { tracing: config }: ServerConfig,
+  world: World,
+  logger: Logger,
+  { registry }: Metrics,
+): Promise<Tracing | undefined> {
+  if (config === undefined) return undefined;
+  const { Tracing } = await import('../diagnostics/tracing/tracing.ts');
+  return new Tracing({ config, world, logger, registry });
+}
+
+async function openAudit(member: Member, { registry }: Metrics): Promise<Audit | undefined> {
+  const config = member.config.audit;
+  if (config === undefined) return undefined;
+  const { Audit } = await import('../policy/audit/audit.ts');
+  const audit = await Audit.open({ config, member, registry });
+  member.observe(audit.observers);
+  return audit;
+}

@@ -1,0 +1,58 @@
+// What the command that starts a member passes to it.
+import type { Logger } from '../base/index.ts';
+import type { ClusterMember } from '../apply/index.ts';
+import type { EventReason } from '../kubernetes/index.ts';
+import type { Endpoint } from '../peer/index.ts';
+import type { Certificates } from '../tls/index.ts';
+import type { Discover, ServerConfig } from '../server-flags/index.ts';
+import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
+import { Member } from './member/member.ts';
+import type { MemberExitHooks } from './open-member.ts';
+import { Startup } from './states/startup.ts';
+
+export interface ProcessExitHooks extends MemberExitHooks {
+  /**
+   * An in-place restore was committed. Restart the process, so that `finishRestore` switches to the
+   * restored data.
+   */
+  readonly onRestore?: () => void;
+  /** The member has stopped to replace its damaged database. Start it again. */
+  readonly onQuarantined?: () => void;
+}
+
+/** Optional inputs from the command that starts the member. */
+export interface StartExtras {
+  /**
+   * TLS certificates for the listeners, owned by the caller. By default the member opens its own.
+   */
+  readonly certificates?: Certificates | undefined;
+  /** The initial members for a member without a log. Replaces --initial-cluster. */
+  readonly bootstrapPlan?: BootstrapPlan | undefined;
+  /** Running members that may have joined after this disk was last written. */
+  readonly knownPeers?: readonly ClusterMember[] | undefined;
+  /**
+   * For --discovery-token: waits until all members have registered, and returns them in
+   * --initial-cluster format.
+   */
+  readonly discover?: Discover | undefined;
+  /** Additional endpoints for the peer port. */
+  readonly peerEndpoints?: ((member: Member) => Endpoint[]) | undefined;
+  /**
+   * Awaited before serving clients. Resolves with false if the member is shutting down and should
+   * not start serving.
+   */
+  readonly beforeServing?: ((member: Member) => Promise<boolean>) | undefined;
+  /**
+   * Receives the reports of the data check and automatic defragmentation, which are also logged.
+   */
+  readonly report?: ((reason: EventReason, message: string) => void) | undefined;
+}
+
+export interface StartArgs {
+  readonly config: ServerConfig;
+  readonly logger: Logger;
+  readonly end: ProcessExitHooks;
+  readonly certificates: Certificates;
+  readonly extras: StartExtras;
+  readonly startup: Startup;
+}
