@@ -3,6 +3,7 @@
 import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { isKnownBreak } from './known-breaks.mjs';
 
 const [compilerFrom, checkout] = process.argv.slice(2);
 const ts = createRequire(`${compilerFrom}/package.json`)('typescript');
@@ -84,4 +85,5 @@ for (const [module, file] of Object.entries(ENTRIES)) {
     }
   }
 }
-fs.writeSync(1, `${[...lines].sort().join('\n')}\n`);
+const promised = [...lines].filter((line) => !isKnownBreak(checkout, `removed: ${line}`));
+fs.writeSync(1, `${promised.sort().join('\n')}\n`);

@@ -31,6 +31,8 @@ const KNOWN_BREAKS = {
     // Only charts before 0.6 passed the first flag, and the second had no effect.
     /^removed: --watch-clients of .*reconcile$/,
     /^removed: --client-threads of /,
+    // Reconciler replaces it.
+    /^removed: \S+ CertificateAuthority(Args)?\b/,
   ],
 };
 
