@@ -44,7 +44,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'disaster-recovery#adopt-copied-volumes',
   ],
   'needs two object stores; test/e2e/scenarios/secondary.e2e.test.ts runs the block': [
-    'disaster-recovery#restore-from-the-second-destination',
+    'restore-data#restore-from-the-second-destination',
     'disaster-recovery#if-the-kubernetes-cluster-is-lost-too',
     ...['', '/2', '/3', '/4'].map(
       (number) =>

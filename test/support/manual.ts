@@ -62,6 +62,7 @@ export const RUN_PAGES = [
   ...[
     'backup-and-restore',
     'object-storage',
+    'restore-data',
     'disaster-recovery',
     'data-corruption',
     'diverged-member',

@@ -50,7 +50,7 @@ test('the first release in the changelog is this version', () => {
 test('the examples in the manual name this version', () => {
   const named = /binnacle(?:(?:-client)?-(\d+\.\d+\.\d+)\.tgz|[:.](\d+\.\d+\.\d+))/g;
   const stale = allFiles
-    .filter((path) => path.endsWith('.md') && !/^(CHANGELOG|docs\/tasks\/upgrade)/.test(path))
+    .filter((path) => path.endsWith('.md') && path !== 'CHANGELOG.md')
     .flatMap((path) =>
       [...textOf(path).matchAll(named)]
         .filter(([, archive, tag]) => (archive ?? tag) !== version)

@@ -1,4 +1,4 @@
-// How much of a member's memory each budget gets. docs/reference/budgets.md lists them all.
+// How much of a member's memory each budget gets. docs/reference/memory.md lists them all.
 import type { MemoryLimits } from './world.ts';
 
 const KIB = 1024;

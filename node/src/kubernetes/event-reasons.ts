@@ -58,7 +58,7 @@ export const MEMBERSHIP_EVENTS = {
   ),
   NobodyToJoin: warning(
     'The member must rejoin the cluster, but there is no member to join. Its own data is untouched.',
-    `Run \`kubectl binnacle recover\` or restore a backup, as the message advises. See [Restore and recover](${RECOVERY}).`,
+    `Run \`kubectl binnacle recover\` or restore a backup, as the message advises. See [Recover a cluster](${RECOVERY}).`,
   ),
   NotLeft: warning(
     'A member stopped during a scale-down without leaving the cluster.',

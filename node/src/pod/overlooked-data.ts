@@ -25,7 +25,7 @@ export const mustKeep = (name: string, disk: Data, record: ClusterRecord): boole
 export const overlookedData = (name: string, { generation }: Data): Decision => ({
   kind: 'refuse',
   code: 'OverlookedData',
-  reason: `${name} has data (generation ${generation}) from before an automatic restore, and may hold writes that the backup lacks. To continue from it, see "Data that a restore overlooked" in docs/tasks/upgrade.md. To discard it, ${KEEP_VOLUME}. Then delete its PersistentVolumeClaim and pod`,
+  reason: `${name} has data (generation ${generation}) from before an automatic restore, and may hold writes that the backup lacks. To continue from it, see "Data that a restore overlooked" in docs/tasks/disaster-recovery.md. To discard it, ${KEEP_VOLUME}. Then delete its PersistentVolumeClaim and pod`,
 });
 
 /**

@@ -106,7 +106,7 @@ const lastSecondary = async (db: Store): Promise<Backup> =>
 async function restoreAndUndo(db: Store): Promise<void> {
   const { name, revision } = await lastSecondary(db);
   await db.step('restore from the second', { disruption: 'restart' }, async () => {
-    const output = await db.follow('disaster-recovery#restore-from-the-second-destination');
+    const output = await db.follow('restore-data#restore-from-the-second-destination');
     assert.match(output, new RegExp(`Restored ${name}.*\n.*Take a secondary backup now`));
     db.expectRestored({ from: revision, to: revision + REVISION_BUMP });
   });

@@ -49,7 +49,7 @@ describe.skipIf(!hasHelm).for([true, false])('archiving: %s', (isArchiving) => {
     });
 
     const rendered = objects.map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`);
-    const pages = ['backup-and-restore', 'object-storage', 'disaster-recovery']
+    const pages = ['backup-and-restore', 'object-storage', 'restore-data', 'disaster-recovery']
       .map((name) => readFileSync(join(repositoryDirectory, `docs/tasks/${name}.md`), 'utf8'))
       .join('');
     const named = new Set(pages.match(/\b(deployment|cronjob)\/[\w-]+/g));

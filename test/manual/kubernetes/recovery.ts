@@ -32,7 +32,7 @@ export const mistakes: OnKubernetes = {
   title: 'restore after a mistake, with the plugin and with plain kubectl',
   blocks: {
     'backup-and-restore': ['on-kubernetes'],
-    'disaster-recovery': [
+    'restore-data': [
       'select-a-point',
       'restore-only-some-keys',
       'restore-the-whole-cluster',

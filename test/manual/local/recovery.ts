@@ -38,12 +38,14 @@ export const recovery = (isArchiving: boolean): Scenario => ({
       'stop-archiving',
     ],
     'object-storage': ['back-up-to-s3'],
-    'disaster-recovery': [
+    'restore-data': [
       'select-a-point',
       'restore-only-some-keys',
       'restore-a-kubernetes-namespace',
       'restore-the-whole-cluster',
       'undo-a-restore',
+    ],
+    'disaster-recovery': [
       'restore-into-a-new-cluster',
       'restore-into-a-new-cluster/2',
       'restore-a-snapshot-file',
