@@ -77,7 +77,7 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
   },
   {
     path: 'node/src/backup/destinations/cloud-requests.ts',
-    may: ['clock', 'timer', 'random'],
+    may: ['clock', 'random'],
     because: 'its retries must not all reach a throttled service at once',
   },
   {
