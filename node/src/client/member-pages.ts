@@ -20,7 +20,7 @@ export async function readMetric(name: string, ...source: Source): Promise<numbe
 
 export const readMetrics = (...source: Source): Promise<string> => readPage('/metrics', ...source);
 
-/** Undefined for etcd and older versions. */
+/** Undefined for etcd. */
 export const readStates = (...source: Source): Promise<StateReport | undefined> =>
   readPage(STATES_PATH, ...source).then(stateReportIn);
 

@@ -61,7 +61,7 @@ export function diskProblemIn(metrics: string): DiskProblem | undefined {
   );
 }
 
-/** Whether the member does not advance. Version 0.4 reports only a stalled disk. */
+/** Whether the member does not advance, or its disk has stalled. */
 export const isStalledIn = (metrics: string): boolean =>
   samplesIn(metrics, 'binnacle_server_advancing')[0]?.value === 0 ||
   diskProblemIn(metrics) === 'stalled';

@@ -50,7 +50,7 @@ export function mergeLedgers(...copies: Iterable<readonly [string, number]>[]): 
 
 interface StoredState extends Omit<ClientState, 'ledger'> {
   readonly ledger?: Readonly<Record<string, number>>;
-  /** Each client's newest user. Version 0.3 reads and writes only this. */
+  /** Each client's newest user. Version 0.3 stored only this, and 0.9 ignores the ledger without it. */
   readonly credentials: Record<string, { serial: number; generation: number; isRemoved: boolean }>;
 }
 

@@ -89,7 +89,7 @@ async function firstRun(
   const nowMs = now().getTime();
   const seenMs = firstSeenMs.get(name) ?? nowMs;
   firstSeenMs.set(name, seenMs);
-  // A chart before 0.9 does not grant access to the CronJobs.
+  // The CronJob's age only makes the warning come sooner.
   const cronJob = await api.find(CRON_JOBS, { namespace, name }).catch(() => undefined);
   const waitedMs = nowMs - (Date.parse(cronJob?.metadata.creationTimestamp ?? '') || seenMs);
   if (stopped === true || waitedMs < dueHours * HOUR_MS)

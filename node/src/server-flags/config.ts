@@ -20,7 +20,6 @@ const DROPS_V2_KEYS = ['write-only-drop-data', 'write-only-skip-check', 'gone'];
 
 export function readConfig(values: FlagValues) {
   const read = new FlagReader(values);
-  // The kit relies on this default, because older images reject --data-check.
   const automatic = (flag: string): boolean =>
     values.has(flag) ? read.bool(flag) : kubernetes(read) !== undefined;
   return {

@@ -38,7 +38,7 @@ async function readPlacement(
   voters: readonly Member[],
 ): Promise<Placement> {
   const cluster = (process.env['POD_NAME'] ?? '').replace(/-\d+$/, '');
-  // The Role of an earlier release does not allow this list.
+  // The zones only add to the report.
   const slices = await api
     .list(ENDPOINT_SLICES, { namespace, labelSelector: memberSlices(cluster) })
     .catch(() => undefined);

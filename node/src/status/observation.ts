@@ -36,7 +36,7 @@ export interface EndpointObservation {
   readonly disk?: DiskProblem | undefined;
   readonly dataCheck?: DataCheckState;
   readonly rejections?: Rejections | undefined;
-  /** Also available from a member that is starting. Undefined for etcd and older versions. */
+  /** Also available from a member that is starting. Undefined for etcd. */
   readonly report?: StateReport | undefined;
   /** Bounds on how far its clock is ahead of this machine's. */
   readonly clockOffset?: { readonly minMs: number; readonly maxMs: number };

@@ -148,7 +148,7 @@ function hiddenFindings(seen: Observation, voters: readonly Voter[]): Finding[] 
   ];
 }
 
-/** For etcd and older versions, which name no members without a login. A login needs a quorum. */
+/** For etcd, which names no members without a login. A login needs a quorum. */
 function endpointFindings(seen: Observation): Finding[] {
   const leaderless = seen.endpoints
     .filter(({ progress }) => progress?.leader === 0n)

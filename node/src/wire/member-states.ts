@@ -60,7 +60,7 @@ export interface StateReport {
   readonly memberId: string;
   readonly states: readonly ReportedState[];
   readonly stoppedPeers: readonly StoppedPeer[];
-  /** The member's wall clock. Version 0.3 does not report it. */
+  /** The member's wall clock. */
   readonly nowMs?: number;
   /** Reported once the member has loaded its data. */
   readonly progress?: ProgressReport;

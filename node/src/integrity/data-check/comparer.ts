@@ -14,8 +14,6 @@ const APPLY_TIMEOUT_MS = 2_000;
 const APPLY_POLL_MS = 20;
 /** The HTTP status with which a peer reports that it has compacted the part in the meantime. */
 export const STATUS_CHANGED = 409;
-/** The HTTP status with which an older version reports that it does not know the part. */
-const STATUS_UNKNOWN_PART = 400;
 
 export interface Comparison {
   /**
@@ -128,13 +126,11 @@ export class Comparer {
         timeoutMs: this.isUrgent ? URGENT_TIMEOUT_MS : BACKGROUND_TIMEOUT_MS,
       })
       .catch(() => undefined);
-    if (response?.status === STATUS_CHANGED || response?.status === STATUS_UNKNOWN_PART)
-      found.isChanged = true;
+    if (response?.status === STATUS_CHANGED) found.isChanged = true;
     if (response?.status !== 200) return;
     const { memberId, hash, index } = fieldsIn(response.body);
     // The URL may now belong to another member, whose vote must not be counted twice.
     if (memberId !== formatId(peer.id) || !isInteger(hash) || !isInteger(index)) return;
-    if (hash < 0) return; // an older version cannot read the part
     found.hashes.set(peer.id, hash);
     found.index = Math.max(found.index, index);
   }

@@ -49,9 +49,9 @@ export const Condition = {
   DiskStalled: 2,
   /** The member has not applied the member list yet, and has no streams until then. */
   Joining: 4,
-  /** The member is preferred as the leader. Versions before 0.8 forward the bit, but ignore it. */
+  /** The member is preferred as the leader. */
   Preferred: 8,
-  /** The member has found damage in its database. Versions before 0.9 only forward the bit. */
+  /** The member has found damage in its database. */
   Damaged: 16,
 } as const;
 
@@ -70,7 +70,7 @@ export interface LinkReport {
   /** The member's intervals. They differ between members while a flag change is rolled out. */
   readonly timing: Timing;
   readonly receptions: readonly Reception[];
-  /** The members that it sees not advancing. Version 0.4 neither sends nor forwards this. */
+  /** The members that it sees not advancing. */
   readonly stalled: readonly MemberId[];
 }
 

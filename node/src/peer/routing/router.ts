@@ -145,7 +145,7 @@ export class Router {
     return to?.report === undefined ? this.direct.canSend(id) : to.reachableSinceMs !== 0;
   }
 
-  /** False for etcd and versions before 0.4, and until the peer has reported. */
+  /** False for etcd, and until the peer has reported. */
   hasRouter(id: MemberId): boolean {
     return this.map.neighbors.get(id)?.report !== undefined;
   }

@@ -9,7 +9,7 @@ import type { RestorePoint } from '../point-in-time/restore-point.ts';
 import { currentAccessOf } from './current-access.ts';
 
 /**
- * A member of an older version reports this only with a quorum. Without one, credentials count as
+ * A member of 0.9 reports this only with a quorum. Without one, credentials count as
  * a sign that it is enabled.
  * @throws BackupError Source; the errors of the client
  */

@@ -153,7 +153,7 @@ export class Progress {
     return !isBroken && this.of(id) === 'advancing';
   }
 
-  /** Whether the member knows that its database is damaged. etcd and 0.8 do not report it. */
+  /** Whether the member knows that its database is damaged. etcd does not report it. */
   isDamaged(id: MemberId): boolean {
     if (id === this.deps.membership.localId) return this.hasOwnDamage();
     return this.links?.isReportedDamaged(id) === true;
