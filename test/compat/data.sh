@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks that the working tree opens everything that a release stored. See README.md.
+# Checks that the working tree opens everything that the last release stored. See README.md.
 #
 #   data.sh [cluster] [single] [killed] [records] [archive] [integrity] [clients] [static_pods]
 #           [rolling] [objects]
@@ -36,10 +36,8 @@ cluster() {
   echo "== the cluster of npm start: three members, mutual TLS, users"
   mkdir site && cd site && sites+=("$PWD") && checkout "$old"
   local port; port=$(ports 30)
-  local template=$old/node/src/cluster-config/file.ts
-  [ -e "$template" ] || template=$old/infra/config-file.ts # before 0.5.0
   released_node -e 'import(process.argv[1]).then((m) => process.stdout.write(m.CLUSTER_TEMPLATE))' \
-    "$template" |
+    "$old/node/src/cluster-config/file.ts" |
     sed "s/clientPort: 2379/clientPort: $port/; s/peerPort: 2380/peerPort: $((port + 1))/" \
       > cluster.yaml
   local urls=https://127.0.0.1:$port
@@ -149,7 +147,6 @@ killed() {
 }
 
 records() {
-  is_first && return
   echo "== limits and the audit log"
   local port url members new=$MAIN/node_modules/.bin/binnacle was=$old/node_modules/.bin/binnacle
   port=$(ports 2) url=http://127.0.0.1:$port members=kept=http://127.0.0.1:$((port + 1))
@@ -182,10 +179,6 @@ records() {
 }
 
 archive() {
-  if [ ! -d "$old/node/src/backup/archive" ]; then
-    note "release $OLD has no continuous archiving"
-    return
-  fi
   echo "== a continuous archive"
   local port url members server archiver
   local new=$MAIN/node_modules/.bin/binnacle key=--encryption-key-file=archive.key
@@ -252,10 +245,6 @@ archive() {
   restores "the released version's last point, without the expired timeline object," \
     archived.old --time "$end"
 
-  [ "$OLD" = "$(sed -n '1s/ .*//p' "$here/releases.txt")" ] || {
-    note "only the last release must restore what this version writes"
-    return
-  }
   rm -r archive
   member "$MAIN" archived "$port" "$members"
   healthy "$port"
@@ -272,12 +261,7 @@ archive() {
   new=$old/node_modules/.bin/binnacle restores "by the released version, a new archive" archived.new
 }
 
-has_format_4() {
-  [ -d "$old/node/src/reconcile/clients" ] || { note "release $OLD has no $1"; false; }
-}
-
 integrity() {
-  has_format_4 'page checksums or history file' || return
   echo "== page checksums and the history file"
   local port url members offset new=$MAIN/node_modules/.bin/binnacle
   port=$(ports 2) url=http://127.0.0.1:$port members=summed=http://127.0.0.1:$((port + 1))
@@ -309,7 +293,6 @@ integrity() {
 }
 
 clients() {
-  has_format_4 'declared clients' || return
   echo "== a declared client of npm start"
   mkdir declared && cd declared && sites+=("$PWD") && checkout "$old"
   local port; port=$(ports 2)
@@ -338,7 +321,6 @@ clients() {
 }
 
 static_pods() {
-  has_format_4 'static pod files' || return
   echo "== static pod files"
   local side command
   echo 'backup: { enabled: true, continuous: true,' \
@@ -413,7 +395,7 @@ rolling() {
   if roll "$old" down.acks > roll.log 2>&1; then
     ok "the upgrade can be rolled back: $(cat roll.log)"
   else
-    note "rollback failed (it is not guaranteed):"
+    bad "the upgrade cannot be rolled back:"
     sed 's/^/        /' roll.log
   fi
   for name in r0 r1 r2; do stop "${pid_of[$name]}"; done
@@ -424,7 +406,6 @@ objects() {
   local values name
   for values in "$here"/values/*.yaml; do # a file for each kind of installation
     name=$(basename "$values" .yaml)
-    [ "$name" != clients ] || has_format_4 'declared clients' || continue
     check "helm upgrade, values $name" node "$here/objects.mjs" helm "$old" "$MAIN" "$values"
     check "pulumi up, values $name" node "$here/objects.mjs" pulumi "$old" "$MAIN" "$values"
   done

@@ -3,24 +3,6 @@
 import { readFileSync } from 'node:fs';
 
 const KNOWN_BREAKS = {
-  // Its client's locks and elections also stopped being reentrant, which no object shows.
-  '0.6.0': [
-    // The Deployment NAME-clients became NAME-reconciler, whose Role has more rules.
-    /^removed: Deployment \S+-clients$/,
-    /: was Deployment \S+-clients, is Deployment \S+-reconciler$/,
-    /:Deployment \S+-clients: selector was \S+"clients"\S+, is \S+"reconciler"/,
-    /^new permission: (get|create|update) coordination.k8s.io\/leases\b/,
-    /^new permission: watch (configmaps|secrets|apps\/statefulsets) /,
-    /^new permission: (get|update) secrets \S+-ca-copy$/,
-    // `helm template` renders these only with renderJobs.
-    /^removed: Job \S+-(reconcile|backup-bind)$/,
-  ],
-  '0.7.0': [
-    // The role `admin` cannot write a StatefulSet's status. Only a user whose permission to create
-    // pods is restricted to the name NAME-9 lacks what replaces it.
-    /: pods no longer look for statefulsets\/status /,
-    /^new permission: create pods \S+-[0-8]$/,
-  ],
   '0.10.0': [
     // A restore of keys whose lease has expired requires a choice.
     /^default of --expired-leases of .*: was 'regrant'/,

@@ -1,10 +1,9 @@
 # shellcheck shell=bash
-# Shared by data.sh and surface.sh: installs the released version, counts results, and stops what
+# Shared by data.sh and surface.sh: installs the last release, counts results, and stops what
 # was started.
 set -uo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 MAIN=$(cd "$here/../.." && pwd)
-OLD=${OLD:-$(awk '{ print $1; exit }' "$here/releases.txt")}
 export CACHE=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
 export HELM_CACHE_HOME=$CACHE/helm HELM_CONFIG_HOME=$CACHE/helm HELM_DATA_HOME=$CACHE/helm
 export KUBECONFIG=/dev/null NO_COLOR=1
@@ -16,12 +15,9 @@ fatal() {
 }
 
 "$MAIN/test/conformance/build-oracles.sh" etcdctl any-helm || fatal "cannot build etcdctl and helm"
-old=$("$here/install.sh" "$OLD") || exit 1
+old=$("$here/install.sh" "$(awk '{ print $1; exit }' "$here/releases.txt")") || exit 1
 (cd "$MAIN" && npm run --silent prepare) >"$CACHE/log/main.log" 2>&1 ||
   fatal "npm run prepare failed; see $CACHE/log/main.log"
-
-# The first release had no audit log, limits, console or npm package.
-is_first() { [ ! -f "$old/node/src/cli/audit.ts" ]; }
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/compat.XXXXXX")
 cd "$work" || exit 1

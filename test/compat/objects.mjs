@@ -12,8 +12,6 @@ import { newPermissions } from './permissions.mjs';
 const [kind, old, main, values] = process.argv.slice(2);
 const yaml = createRequire(`${old}/package.json`)('yaml');
 const problems = [];
-const { version } = JSON.parse(fs.readFileSync(`${old}/package.json`, 'utf8'));
-const isBefore = (other) => version.localeCompare(other, 'en', { numeric: true }) < 0;
 
 // All other StatefulSet fields are immutable.
 const MUTABLE = [
@@ -74,8 +72,6 @@ function compare(name, before, after) {
 }
 
 function comparePermissions(before, after) {
-  // The list of known breaks begins after this release.
-  if (isBefore('0.5.0')) return;
   problems.push(...newPermissions(before, after).map((one) => `new permission: ${one}`));
 }
 
@@ -113,10 +109,7 @@ function helm() {
   const [before, after] = [render(old, values), render(main, values)];
   for (const [name, object] of before) compare(name, object, after.get(name));
   const flag = '--set=renderJobs=true';
-  const [had, has] = [
-    isBefore('0.6.0') ? before : render(old, values, flag),
-    render(main, values, flag),
-  ];
+  const [had, has] = [render(old, values, flag), render(main, values, flag)];
   for (const [name, object] of had)
     if (object.kind === 'Job') compare(`${name} with renderJobs`, object, has.get(name));
   comparePermissions([...had.values()], [...has.values()]);

@@ -45,7 +45,7 @@ names() {
       [...Object.keys(p.exports ?? {}), ...Object.keys(p.bin ?? {})].sort().join("\n")' \
       "$1/package.json"
   }
-  is_first || check "the package's entry points and programs still exist" \
+  check "the package's entry points and programs still exist" \
     gone <(entries "$old") <(entries "$MAIN")
   check "the scripts of package.json still exist" gone <(scripts "$old") <(scripts "$MAIN")
 }

@@ -283,6 +283,7 @@ const ENTRIES = new Map([
   ['test/bench/usage/run.ts', 'npm run bench:usage'],
   ['test/bench/micro/child.ts', 'test/bench/micro/child-process.ts, by path'],
   ['test/bench/micro/testing/known.ts', 'test/bench/micro/micro.integration.test.ts, by path'],
+  ['test/integration/formats/create.ts', 'test/compat/README.md'],
   ['test/compat/client.ts', 'test/compat/surface.sh'],
   ['test/compat/components.ts', 'test/compat/surface.sh'],
   ['test/conformance/run.ts', 'npm run conformance'],
