@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { variants } from '../platform/testing/variants.ts';
 import { z } from 'zod';
 import { Client } from '../client/index.ts';
 import { eventually } from '../platform/testing/waiting.ts';
@@ -257,10 +258,12 @@ it('completes a removal that was interrupted before it was committed', async () 
   await until('one member', (now) => isHealthy(now, 1));
 });
 
-it.each([
-  ['that was cut off after the cluster agreed on it', 'leaving'],
-  ['that somebody else made just before a stop', 'member'],
-] as const)(
+it.each(
+  variants([
+    ['that was cut off after the cluster agreed on it', 'leaving'],
+    ['that somebody else made just before a stop', 'member'],
+  ] as const),
+)(
   'completes a removal %s',
   async (_, phase) => {
     const { members, removed } = new Paths(directory);

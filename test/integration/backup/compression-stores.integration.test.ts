@@ -1,12 +1,13 @@
 // The size of a compressed backup is unknown when its upload starts.
 import { randomBytes } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
+import { variants } from '../../../node/src/platform/testing/variants.ts';
 import type { Manifest } from '../../../node/src/backup/index.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { ZSTD, backupSite } from './backup-site.ts';
 import { AZURE, GCS, S3, STORE_ENVIRONMENT, available } from './stores.ts';
 
-test.each(available(S3, AZURE, GCS))(
+test.each(variants(available(S3, AZURE, GCS)))(
   'a compressed backup of several parts is verified in $name',
   { timeout: 300_000 },
   async (store) => {

@@ -3,6 +3,7 @@ import { cpSync, existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
+import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { Client } from '../../../node/src/client/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
@@ -97,7 +98,7 @@ async function startBoth(lagging: TestMember, stale: TestMember): Promise<void> 
   await waits(stale);
 }
 
-test.each(Object.keys(LOSSES) as (keyof typeof LOSSES)[])(
+test.each(variants(Object.keys(LOSSES) as (keyof typeof LOSSES)[]))(
   'a member whose disk %s waits for the holder of a write, also after a restart',
   async (loss) => {
     const { holder, stale, lagging } = await loseWrite(loss);
@@ -165,7 +166,7 @@ test('two intact members need no third, even after a crash or a move', async () 
   expect(logOf(moved) + logOf(crashed)).not.toContain('has lost');
 });
 
-test.each(['is empty', 'is from before its last start'] as const)(
+test.each(variants(['is from before its last start', 'is empty']))(
   'the first member of a grown cluster does not elect itself if its disk %s',
   async (loss) => {
     cluster = await startCluster({ flags: ['--strict-reconfig-check=false'] });

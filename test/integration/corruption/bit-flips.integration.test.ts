@@ -3,6 +3,7 @@
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
+import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { usedPages } from '../../../node/src/storage/backend/testing/raw-file.ts';
 import type { TestMember } from '../../support/member.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
@@ -42,7 +43,7 @@ async function contentAt({ clientUrl: endpoint }: TestMember): Promise<string> {
   return entries.map((one) => `${one.key} ${one.modRevision} ${one.text()}`).join('\n');
 }
 
-test.each([1, 3])('on one member of %i', TIMEOUT, async (members) => {
+test.each(variants([1, 3]))('on one member of %i', TIMEOUT, async (members) => {
   it = await DamagedCluster.start({ members });
   const member = it.cluster.member(0);
   const expected = await contentAt(member);

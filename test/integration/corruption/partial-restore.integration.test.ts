@@ -3,6 +3,7 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { Client } from '../../../node/src/client/index.ts';
 import { ETCD, MixedCluster, NOT_BUILT, logOf } from '../migration/mixed-cluster.ts';
 import type { TestMember } from '../../support/member.ts';
@@ -40,7 +41,7 @@ async function expectStopped(member: TestMember): Promise<void> {
 
 const TOKEN = '--initial-cluster-token=same';
 
-test.for(['binnacle', '3.7'] as const)(
+test.for(variants(['binnacle', '3.7']))(
   'a restored member with %s peers',
   { timeout: 240_000 },
   async (other, { skip }) => {
