@@ -3,7 +3,6 @@
 import { cp, readFile, rename, rm, truncate, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { Client } from '../../../node/src/client/index.ts';
 import { ETCD, MixedCluster, NOT_BUILT } from '../migration/mixed-cluster.ts';
 import { databaseHas } from '../../support/damage.ts';
@@ -31,13 +30,11 @@ async function commitDatabase(member: TestMember): Promise<void> {
 
 const logOf = (member: TestMember): Promise<string> => readFile(member.logFile, 'utf8');
 
-test.for(
-  variants([
-    ['binnacle', 'a snapshot, after a compaction'],
-    ['3.7', 'appends'],
-    ['3.7', 'a snapshot'],
-  ] as const),
-)('the only copy survives a %s leader that sends %s', async ([other, how], { skip }) => {
+test.for([
+  ['binnacle', 'a snapshot, after a compaction'],
+  ['3.7', 'appends'],
+  ['3.7', 'a snapshot'],
+] as const)('the only copy survives a %s leader that sends %s', async ([other, how], { skip }) => {
   skip(other !== 'binnacle' && ETCD[other] === undefined, NOT_BUILT);
   const flags = how === 'appends' ? [] : SHORT_LOG;
   await using mixed = await MixedCluster.start(['binnacle', other, other], flags);

@@ -3,7 +3,6 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { Client } from '../../../node/src/client/index.ts';
 import { ETCD, MixedCluster, NOT_BUILT, logOf } from '../migration/mixed-cluster.ts';
 import type { TestMember } from '../../support/member.ts';
@@ -41,7 +40,7 @@ async function expectStopped(member: TestMember): Promise<void> {
 
 const TOKEN = '--initial-cluster-token=same';
 
-test.for(variants(['binnacle', '3.7']))(
+test.for(['binnacle', '3.7'] as const)(
   'a restored member with %s peers',
   { timeout: 240_000 },
   async (other, { skip }) => {
