@@ -26,12 +26,13 @@ import {
 } from './testing/helm.ts';
 import { ALL_CONFLICTS, valuesBreaking } from './testing/conflicts.ts';
 import { CONTRADICTIONS, REFUSED } from './testing/invalid-values.ts';
+import { parseKitFile } from '../../node/src/cluster-config/kit-reader.ts';
 
 const read = (path: string): string => readFileSync(join(CHART, path), 'utf8');
 
 async function kitTlsOf(tls: unknown): Promise<KitFile['tls']> {
   const { data } = find(await template({ tls }), 'ConfigMap', 'binnacle-config');
-  return (JSON.parse((data as Record<string, string>)['kit.json']!) as KitFile).tls;
+  return parseKitFile((data as Record<string, string>)['kit.json']!, 'kit.json').tls;
 }
 
 describe('generated files', () => {
@@ -257,8 +258,8 @@ describe.concurrent('conventions', () => {
 
   it.for([
     [{}, { oldCaIdleMinutes: 60, rotateInBackground: true }],
-    [{ oldCaIdleMinutes: 0 }, { rotateInBackground: true }],
-    [{ rotateInBackground: false }, { oldCaIdleMinutes: 60 }],
+    [{ oldCaIdleMinutes: 0 }, { oldCaIdleMinutes: 0, rotateInBackground: true }],
+    [{ rotateInBackground: false }, { oldCaIdleMinutes: 60, rotateInBackground: false }],
   ])('with the TLS settings %j, a rotation runs with %j', async ([tls, expected], test) => {
     needsHelm(test);
     const { oldCaIdleMinutes, rotateInBackground } = await kitTlsOf(tls);
@@ -268,9 +269,9 @@ describe.concurrent('conventions', () => {
   const company = { issuer: 'cert-manager', certManager: { issuerName: 'company' } };
   it.for([
     [company, true],
-    [{ ...company, pinIssuer: false }, undefined],
-    [{ issuer: 'cert-manager' }, undefined],
-    [{}, undefined],
+    [{ ...company, pinIssuer: false }, false],
+    [{ issuer: 'cert-manager' }, false],
+    [{}, false],
   ])('with the TLS settings %j, pinIssuer is %s', async ([tls, expected], test) => {
     needsHelm(test);
     expect((await kitTlsOf(tls)).pinIssuer).toBe(expected);

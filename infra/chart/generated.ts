@@ -8,6 +8,7 @@ import { OTHER_CHARTS, PARENT_VALUES } from '../../node/src/cluster-config/other
 import { OWN_POD_FIELDS } from '../../node/src/cluster-config/pod-spec.ts';
 import { alertsIn } from '../objects/alerts.ts';
 import { dashboard } from '../objects/dashboard.ts';
+import { JOB_KEYS } from '../../node/src/cluster-config/job-settings.ts';
 import { canonicalJson } from '../objects/kit-json.ts';
 import { conventions } from './conventions.ts';
 import { withValues } from './readme.ts';
@@ -48,6 +49,7 @@ export function generatedFiles(readme: string): Record<string, string> {
     'values.schema.json': `${JSON.stringify(editorSchema(), null, 2)}\n`,
     'files/rules.json': `${JSON.stringify(valuesRules(), null, 1)}\n`,
     'files/defaults.json': `${JSON.stringify(chartDefaults(), null, 2)}\n`,
+    'files/job-keys.json': `${JSON.stringify(JOB_KEYS, null, 1)}\n`,
     'files/other-charts.json': `${JSON.stringify(OTHER_CHARTS, null, 1)}\n`,
     'files/parent-values.json': `${JSON.stringify(PARENT_VALUES, null, 1)}\n`,
     'files/conflicts.json': `${JSON.stringify([...CONFLICTS, ...POD_CONFLICTS], null, 1)}\n`,

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { VERSION } from '../../node/src/cluster-config/index.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import { CHART, helm, needsHelm, objectsIn } from './testing/helm.ts';
+import { parseKitFile } from '../../node/src/cluster-config/kit-reader.ts';
 
 interface Parent {
   /** The section `etcd` of its values. */
@@ -93,7 +94,7 @@ const find = (objects: readonly KubernetesObject[], kind: string, name: string) 
 /** The mode in which members serve, as the reconciler reads it. */
 function kitFileOf(objects: readonly KubernetesObject[], name: string) {
   const config = find(objects, 'ConfigMap', `${name}-config`) as { data?: Record<string, string> };
-  return JSON.parse(config.data?.['kit.json'] ?? '{}') as object;
+  return parseKitFile(config.data?.['kit.json'] ?? '', 'kit.json');
 }
 
 describe.concurrent.each([

@@ -9,6 +9,7 @@ import type { KubernetesObject } from '../objects/index.ts';
 import { CHART, helm, needsHelm, NOTES, RELEASE, template, type Values } from './testing/helm.ts';
 import { upgradeOf } from './testing/live-cluster.ts';
 import { configurations } from './testing/matrix.ts';
+import { summaryOf } from './testing/summary.ts';
 
 interface StatefulSetSpec {
   readonly replicas: number;
@@ -153,10 +154,7 @@ describe.concurrent('volume expansion', () => {
     expect(immutable(statefulSetIn(objects))).toEqual(
       immutable(installed['spec'] as StatefulSetSpec),
     );
-    const config = objects.find(({ metadata }) => metadata.name === 'binnacle-config');
-    expect(JSON.stringify(config)).toContain(
-      '\\"storage\\":{\\"class\\":\\"fast\\",\\"size\\":\\"20Gi\\"}',
-    );
+    expect(summaryOf(objects).kit.storage).toEqual({ class: 'fast', size: '20Gi' });
   });
 
   it('keeps the class, too, when the values or the defaults name another', async (test) => {
@@ -315,10 +313,7 @@ describe('the backup volume', () => {
     needsHelm(test);
     const objects = await upgradeOf([], backupOn({ size: '20Gi', class: 'slow' }));
     expect(claimIn(objects)).toBeUndefined();
-    const config = objects.find(({ metadata }) => metadata.name.endsWith('-config'));
-    expect(JSON.stringify(config).replaceAll('\\', '')).toContain(
-      '"claim":{"size":"20Gi","storageClass":"slow"}',
-    );
+    expect(summaryOf(objects).kit.backup?.claim).toEqual({ size: '20Gi', storageClass: 'slow' });
   });
 });
 

@@ -4,7 +4,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';
 import { backupAccess } from '../objects/access.ts';
 import { backupBindingJob, backupClaim, backupCronJob, secondaryCronJob } from '../objects/jobs.ts';
-import { hasBootstrap, hasOwnBackupClaim } from '../objects/kit-json.ts';
+import { hasBootstrap, hasOwnBackupClaim } from '../../node/src/cluster-config/kit-file.ts';
 import { namesOf } from '../objects/names.ts';
 import { destinationPolicy, hasEgressPolicies } from '../objects/network-policy.ts';
 import { archiveDeployment, bootstrapDeployment } from '../objects/recovery.ts';

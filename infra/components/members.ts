@@ -3,7 +3,7 @@ import k8s from '@pulumi/kubernetes';
 import type * as pulumi from '@pulumi/pulumi';
 import { memberAccess } from '../objects/access.ts';
 import type { ClusterSetup } from '../objects/index.ts';
-import { hasBootstrap } from '../objects/kit-json.ts';
+import { hasBootstrap } from '../../node/src/cluster-config/kit-file.ts';
 import { egressPolicy, hasEgressPolicies, networkPolicy } from '../objects/network-policy.ts';
 import { bootstrappedStatefulSet } from '../objects/recovery.ts';
 import { rolloutGate } from '../objects/rollout-gate.ts';

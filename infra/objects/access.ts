@@ -4,7 +4,7 @@ import { issuedSecretName, reissuedSecretName } from '../../node/src/kubernetes/
 import { SPARE_ORDINAL, claimOfPod } from '../../node/src/kubernetes/volume-marks.ts';
 import { clientEntries, hasClients } from '../../node/src/cluster-config/clients.ts';
 import { managesCa } from '../../node/src/cluster-config/tls.ts';
-import { hasProvidedSecrets } from './kit-json.ts';
+import { hasProvidedSecrets } from '../../node/src/cluster-config/kit-file.ts';
 import { metadataOf, namesOf } from './names.ts';
 import { rolloutGateName } from './stateful-set.ts';
 import type { Manifest, PolicyRule } from './manifest.ts';

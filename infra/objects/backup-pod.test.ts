@@ -6,9 +6,13 @@ import {
   type ClusterConfigInput,
 } from '../../node/src/cluster-config/index.ts';
 import { backupClaim, backupCronJob } from './jobs.ts';
-import { kitFileOf } from './kit-json.ts';
+import { parseKitFile } from '../../node/src/cluster-config/kit-reader.ts';
+import { kitJsonOf } from './kit-json.ts';
 import { archiveDeployment, bootstrapDeployment } from './recovery.ts';
 import type { ClusterSetup } from './types.ts';
+
+const kitFileOf = (setup: Parameters<typeof kitJsonOf>[0]) =>
+  parseKitFile(JSON.stringify(kitJsonOf(setup)), 'kit.json');
 
 const DISK = 'ephemeral-storage';
 const azure = { account: 'example', container: 'backups' };

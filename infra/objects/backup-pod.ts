@@ -7,7 +7,7 @@ import {
   BACKUP_VOLUME_PATH,
   SECONDARY_KEY_DIR,
   SECONDARY_VOLUME_PATH,
-} from './kit-json.ts';
+} from '../../node/src/cluster-config/kit-file.ts';
 import type { DestinationConfig } from '../../node/src/cluster-config/destination.ts';
 import { namesOf } from './names.ts';
 import {

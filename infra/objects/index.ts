@@ -16,7 +16,8 @@ import {
 import { clientAccess } from './clients.ts';
 import { disruptionBudget } from './disruption.ts';
 import { backupBindingJob, backupClaim, backupCronJob, secondaryCronJob } from './jobs.ts';
-import { hasBootstrap, hasOwnBackupClaim, kitConfigMap } from './kit-json.ts';
+import { hasBootstrap, hasOwnBackupClaim } from '../../node/src/cluster-config/kit-file.ts';
+import { kitConfigMap } from './kit-json.ts';
 import type { Manifest } from './manifest.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from './monitoring.ts';
 import {

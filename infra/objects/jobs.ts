@@ -2,7 +2,8 @@
 import { OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
 import { backupPodSpec } from './backup-pod.ts';
 import { identityLabels } from './cloud-credentials.ts';
-import { jobHash, BACKUP_VOLUME_PATH } from './kit-json.ts';
+import { BACKUP_VOLUME_PATH } from '../../node/src/cluster-config/kit-file.ts';
+import { jobHash } from './kit-json.ts';
 import { metadataOf, namesOf } from './names.ts';
 import { container, cronSpec, podTemplate, mount, podSpec } from './pods.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';

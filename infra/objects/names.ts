@@ -1,5 +1,6 @@
 // Names and labels of a cluster's objects. Members, jobs and users look objects up by these names.
 import { VERSION } from '../../node/src/cluster-config/index.ts';
+import { mountedSecret } from '../../node/src/cluster-config/kit-file.ts';
 import { bootstrapName } from '../../node/src/kubernetes/bootstrap-deployment.ts';
 import { statusConfigMap } from '../../node/src/kubernetes/reconciler-status.ts';
 import type { Release } from '../../node/src/kubernetes/index.ts';
@@ -28,10 +29,7 @@ export const releaseOf = ({ config: { name, tls }, namespace }: ClusterSetup): R
 });
 
 export function namesOf({ config: { name, tls } }: ClusterSetup) {
-  const provided = tls.issuer === 'provided' ? Object.values(tls.provided) : [];
-  // The reconciler writes the Secrets that pods mount, so they must not be the user's.
-  const mounted = (role: string): string =>
-    `${name}-${role}-${provided.includes(`${name}-${role}-tls`) ? 'active' : 'tls'}`;
+  const mounted = (role: string): string => mountedSecret(name, tls, role);
   return {
     statefulSet: name,
     headless: `${name}-headless`,

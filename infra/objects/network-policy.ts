@@ -1,7 +1,6 @@
 // The NetworkPolicies. Only members and the kit's jobs can reach the peer port.
 import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
 import { clientPeers } from './clients.ts';
-import { kitFileOf } from './kit-json.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import type { Manifest, NetworkPeer, NetworkPort } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
@@ -74,11 +73,12 @@ export function egressPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
 
 /** The way to the backup destinations, which members do not need. */
 export function destinationPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
-  const { backup, secondaryBackup, bootstrap } = kitFileOf(setup);
-  const ports = [backup, secondaryBackup, bootstrap].flatMap((section) => {
-    const destination = section?.destination;
-    const endpoint =
-      destination !== undefined && 'endpoint' in destination ? destination.endpoint : '';
+  const { backup, bootstrap } = setup.config;
+  const sections = [...(backup.enabled ? [backup, backup.secondary] : []), bootstrap.from];
+  const ports = sections.flatMap(({ destination }) => {
+    const { kind } = destination;
+    const isCloud = kind === 's3' || kind === 'azure' || kind === 'gcs';
+    const endpoint = isCloud ? destination[kind].endpoint : '';
     if (!URL.canParse(endpoint)) return [];
     const { port, protocol } = new URL(endpoint);
     return Number(port || (protocol === 'http:' ? 80 : 443));

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseKitFile } from '../../node/src/kubernetes/kit-reader.ts';
+import { parseKitFile } from '../../node/src/cluster-config/kit-reader.ts';
 import {
   clusterSchema,
   type ClusterConfigInput,

@@ -1,7 +1,7 @@
 // The reconciler, and the Jobs that request a check from it and wait for the result.
 import { resourcesOf } from '../../node/src/cluster-config/sizing.ts';
 import { job } from './jobs.ts';
-import { kitFileOf } from './kit-json.ts';
+import { kitJsonOf } from './kit-json.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import {
   container,
@@ -55,7 +55,7 @@ const jobSpec = (setup: ClusterSetup): JobSpec => ({
 /** Completes when the configuration is applied. Each change gives it a new name. */
 export function reconcileJob(setup: ClusterSetup): Manifest<'Job'> {
   const metadata = metadataOf(setup, namesOf(setup).reconcile, 'reconcile');
-  return job(metadata, jobSpec(setup), kitFileOf(setup), memberTemplate(setup));
+  return job(metadata, jobSpec(setup), kitJsonOf(setup), memberTemplate(setup));
 }
 
 /** It is safe to interrupt, so `Replace` keeps a stuck run from blocking later ones. */

@@ -8,9 +8,8 @@ import {
   BOOTSTRAP_KEY_DIR,
   BOOTSTRAP_VOLUME_PATH,
   bootstrapClaimOf,
-  jobHash,
-  kitFileOf,
-} from './kit-json.ts';
+} from '../../node/src/cluster-config/kit-file.ts';
+import { jobHash, kitJsonOf } from './kit-json.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import { leavingFailedNodes, podTemplate } from './pods.ts';
 import { statefulSet } from './stateful-set.ts';
@@ -20,6 +19,12 @@ import type { ClusterSetup } from './types.ts';
 /** Restarts the pod when the settings that it reads from kit.json change. */
 const SETTINGS_CHECKSUM = 'binnacle.dev/settings-checksum';
 
+/** Neither pod uses the secondary destination. */
+const firstBackupOf = (setup: ClusterSetup) => ({
+  ...kitJsonOf(setup).backup,
+  secondary: undefined,
+});
+
 export function archiveDeployment(setup: ClusterSetup): Manifest<'Deployment'> {
   const { interval, recoveryWindow } = setup.config.backup.archive;
   const args = ['archive', `--interval=${interval}`, `--window=${recoveryWindow}`];
@@ -28,19 +33,25 @@ export function archiveDeployment(setup: ClusterSetup): Manifest<'Deployment'> {
     pod: leavingFailedNodes(pod),
     // Two archivers may overlap, so a rolling update leaves no pause.
     spec: { replicas: setup.config.stopped ? 0 : 1 },
-    settings: { backup: kitFileOf(setup).backup },
+    settings: { backup: firstBackupOf(setup) },
   });
 }
 
 export function bootstrapDeployment(setup: ClusterSetup): Manifest<'Deployment'> {
   const { destination, encryption } = setup.config.bootstrap.from;
-  const { backup, bootstrap } = kitFileOf(setup);
+  const { bootstrap } = kitJsonOf(setup);
+  const backup = firstBackupOf(setup);
   const pod = backupPodSpec(setup, {
     name: 'bootstrap',
     args: ['bootstrap'],
     source: destination,
     mounted: [
-      ...claimAt('bootstrap', bootstrapClaimOf(setup), BOOTSTRAP_VOLUME_PATH, true),
+      ...claimAt(
+        'bootstrap',
+        bootstrapClaimOf(setup.config.name, setup.config),
+        BOOTSTRAP_VOLUME_PATH,
+        true,
+      ),
       ...secretAt('bootstrap-key', encryption.secret, BOOTSTRAP_KEY_DIR),
     ],
   });

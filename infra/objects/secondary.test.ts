@@ -9,9 +9,13 @@ import { localEffectOf } from '../../node/src/cluster-config/local-keys.ts';
 import { alertsOf } from './alerts.ts';
 import { clusterObjects } from './index.ts';
 import { backupCronJob, secondaryCronJob } from './jobs.ts';
-import { kitFileOf } from './kit-json.ts';
+import { parseKitFile } from '../../node/src/cluster-config/kit-reader.ts';
+import { kitJsonOf } from './kit-json.ts';
 import { destinationPolicy } from './network-policy.ts';
 import type { ClusterSetup } from './types.ts';
+
+const kitFileOf = (setup: Parameters<typeof kitJsonOf>[0]) =>
+  parseKitFile(JSON.stringify(kitJsonOf(setup)), 'kit.json');
 
 type Backup = NonNullable<ClusterConfigInput['backup']>;
 

@@ -61,11 +61,21 @@ const MODULES: Record<string, readonly string[]> = {
     ...DATA,
     ...['peer', 'platform', 'client', 'cluster-access', 'kubernetes', 'server', 'pod', 'backup'],
   ],
-  reconcile: ['base', 'wire', 'peer', 'platform', 'server-flags', 'pki', 'kubernetes', 'client'],
+  reconcile: [
+    'base',
+    'wire',
+    'peer',
+    'platform',
+    'server-flags',
+    'pki',
+    'kubernetes',
+    'client',
+    'cluster-config',
+  ],
   console: ['base', 'wire', 'platform', 'client'],
   terminal: ['base', 'platform', 'server-flags', 'client'],
   status: ['base', 'wire', 'platform', 'client', 'kubernetes', 'kubeadm'],
-  'cluster-config': ['base', 'server-flags', 'kubernetes'],
+  'cluster-config': ['base', 'platform', 'server-flags', 'kubernetes'],
   kubectl: ['base', 'wire', 'platform', 'kubernetes', 'client', 'reconcile', 'status', 'terminal'],
   local: [
     'base',
@@ -153,7 +163,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/image': ['images'],
   'test/integration': [
     ...['client', 'base', 'wire', 'api', 'rpc', 'platform', 'kubernetes', 'backup'],
-    ...['terminal', 'status', 'cluster-access', 'peer', 'tls', 'pod'],
+    ...['terminal', 'status', 'cluster-access', 'cluster-config', 'peer', 'tls', 'pod'],
     ...[
       'cli',
       'pki',

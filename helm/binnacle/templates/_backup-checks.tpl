@@ -66,10 +66,10 @@ An ID that is equal for two destinations that store their backups in the same pl
 {{- printf "directory %s" (clean $destination.path) }}
 {{- else }}
 {{- $cluster := printf "%s/%s" $root.Release.Namespace $name }}
-{{- $place := include "binnacle.kitDestination" (list $destination $cluster "") | fromJson }}
-{{- $endpoint := regexReplaceAll "/+$" (lower $place.endpoint) "" }}
-{{- $prefix := trimAll "/" $place.prefix }}
-{{- list $place.kind $endpoint $place.account $place.container $place.bucket $prefix | toJson }}
+{{- $place := get $destination $destination.kind | default dict }}
+{{- $endpoint := regexReplaceAll "/+$" (lower ($place.endpoint | default "")) "" }}
+{{- $prefix := $place.prefix | default $cluster | trimAll "/" }}
+{{- list $destination.kind $endpoint $place.account $place.container $place.bucket $prefix | toJson }}
 {{- end }}
 {{- end }}
 

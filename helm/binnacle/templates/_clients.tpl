@@ -1,5 +1,5 @@
 {{- /*
-The declared clients as kit.json lists them, with defaults applied. Mirrors kitClientsOf in
+The declared clients as a list, with defaults applied. Mirrors kitClientsOf in
 node/src/cluster-config/clients.ts.
 */}}
 {{- define "binnacle.clients" -}}

@@ -167,9 +167,10 @@ Warnings for valid but risky settings. Mirrors warningsOf in node/src/cluster-co
 {{- $sources := list }}
 {{- range list (dig "data" "kit.json" "{}" $map | fromJson) (include "binnacle.kit" . | fromJson) }}
 {{- if ne (dig "tls" "mode" "plain" .) "plain" }}
+{{- $issuer := dig "tls" "issuer" "" . }}
 {{- $sources = append $sources (printf "%s/%s"
-      (dig "tls" "certManager" "issuerName" "" .)
-      (dig "tls" "provided" "serverSecret" "" .)) }}
+      (eq $issuer "cert-manager" | ternary (dig "tls" "certManager" "issuerName" "" .) "")
+      (eq $issuer "provided" | ternary (dig "tls" "provided" "serverSecret" "" .) "")) }}
 {{- end }}
 {{- end }}
 {{- if and (eq (len (uniq $sources)) 2) (ne (first $sources) "/") -}}

@@ -16,6 +16,6 @@ metadata:
   {{- include "binnacle.metadata" (list . $name "archive") | nindent 2 }}
 spec:
   replicas: {{ ternary 0 1 .Values.stopped }}
-  {{- $settings := pick (include "binnacle.kit" . | fromJson) "backup" }}
+  {{- $settings := dict "backup" (include "binnacle.firstBackup" . | fromJson) }}
   {{- include "binnacle.recoveryPods" (list . "archive" $pod $settings) | nindent 2 }}
 {{- end }}

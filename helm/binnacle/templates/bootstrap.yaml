@@ -11,6 +11,8 @@ metadata:
 spec:
   strategy:
     type: Recreate
-  {{- $settings := pick (include "binnacle.kit" . | fromJson) "backup" "bootstrap" }}
+  {{- $settings := dict
+        "backup" (include "binnacle.firstBackup" . | fromJson)
+        "bootstrap" (include "binnacle.kit" . | fromJson).bootstrap }}
   {{- include "binnacle.recoveryPods" (list . "bootstrap" $pod $settings) | nindent 2 }}
 {{- end }}

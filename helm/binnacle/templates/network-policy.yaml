@@ -62,8 +62,10 @@ spec:
 {{- if or .Values.backup.enabled (include "binnacle.hasBootstrap" .) }}
 {{- $kit := include "binnacle.kit" . | fromJson }}
 {{- $ports := list 443 }}
-{{- range list $kit.backup $kit.secondaryBackup $kit.bootstrap }}
-{{- with dig "destination" "endpoint" "" (. | default dict) }}
+{{- $backup := $kit.backup | default dict }}
+{{- range list $backup $backup.secondary $kit.bootstrap.from }}
+{{- $destination := dig "destination" dict (. | default dict) }}
+{{- with dig (toString $destination.kind) "endpoint" "" $destination }}
 {{- $defaultPort := hasPrefix "http:" . | ternary 80 443 }}
 {{- $port := regexFind ":[0-9]+$" (urlParse .).host | trimPrefix ":" | default $defaultPort }}
 {{- $ports = append $ports (int $port) | uniq }}

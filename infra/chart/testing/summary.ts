@@ -1,8 +1,10 @@
 // What a release that was rendered with NOTES gives its members.
 import type { KubernetesObject, Manifest } from '../../objects/index.ts';
+import { parseKitFile } from '../../../node/src/cluster-config/kit-reader.ts';
+import type { KitFile } from '../../../node/src/kubernetes/index.ts';
 
 export interface Summary {
-  readonly kit: { readonly members: number; readonly tls: object; readonly storage: object };
+  readonly kit: KitFile;
   /** The members' flags by name. */
   readonly flags: Readonly<Record<string, string>>;
   readonly set: Manifest<'StatefulSet'>;
@@ -15,7 +17,7 @@ export function summaryOf(objects: readonly KubernetesObject[]): Summary {
   const set = objects.find(({ kind }) => kind === 'StatefulSet') as Manifest<'StatefulSet'>;
   const flags = [...JSON.stringify(set).matchAll(/"--([\w-]+)=([^"]*)"/g)];
   return {
-    kit: JSON.parse(text('kit.json')) as Summary['kit'],
+    kit: parseKitFile(text('kit.json'), 'kit.json'),
     flags: Object.fromEntries(flags.map(([, name = '', value = '']) => [name, value])),
     set,
     warnings: text('text').split('Warnings:')[1]?.split('\n  - ').slice(1) ?? [],

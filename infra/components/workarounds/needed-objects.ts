@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
 import { kitClientsOf } from '../../../node/src/cluster-config/clients.ts';
 import type { ClusterSetup } from '../../objects/index.ts';
-import { hasBootstrap } from '../../objects/kit-json.ts';
+import { hasBootstrap } from '../../../node/src/cluster-config/kit-file.ts';
 import { namesOf } from '../../objects/names.ts';
 import { bootstrapDeployment } from '../../objects/recovery.ts';
 import { memberTemplate } from '../../objects/stateful-set.ts';

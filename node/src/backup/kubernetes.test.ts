@@ -4,49 +4,45 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { KubernetesApi, type KitFile } from '../kubernetes/index.ts';
-import { parseKitFile } from '../kubernetes/kit-reader.ts';
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { kitCluster } from '../cluster-access/kit-cluster.ts';
 import { kitDestination } from './destinations/urls.ts';
 import { kubernetesStatus, statusAfter } from './status.ts';
 import { VERIFIED, manifestAt } from './testing/manifests.ts';
 
-const KIT: KitFile = parseKitFile(
-  JSON.stringify({
-    name: 'shop',
-    namespace: 'prod',
-    clusterDomain: 'cluster.local',
-    members: 2,
-    tls: {
-      mode: 'mutual',
-      issuer: 'self',
-      caGeneration: 1,
-      caLifetimeDays: 1,
-      certificateLifetimeDays: 1,
-      extraSans: [],
-      serverSecret: 's',
-      peerSecret: 'p',
-      clientSecret: 'c',
+const KIT: KitFile = {
+  name: 'shop',
+  namespace: 'prod',
+  clusterDomain: 'cluster.local',
+  members: 2,
+  tls: {
+    mode: 'mutual',
+    issuer: 'self',
+    caGeneration: 1,
+    caLifetimeDays: 1,
+    certificateLifetimeDays: 1,
+    extraSans: [],
+    serverSecret: 's',
+    peerSecret: 'p',
+    clientSecret: 'c',
+  },
+  storage: { size: '1Gi' },
+  backup: {
+    destination: {
+      kind: 's3',
+      bucket: 'b',
+      prefix: 'shop/',
+      endpoint: 'http://s3:9000',
+      region: '',
+      forcePathStyle: true,
+      serverSideEncryption: 'AES256',
+      kmsKeyId: '',
     },
-    storage: { size: '1Gi' },
-    backup: {
-      destination: {
-        kind: 's3',
-        bucket: 'b',
-        prefix: 'shop/',
-        endpoint: 'http://s3:9000',
-        region: '',
-        forcePathStyle: true,
-        serverSideEncryption: 'AES256',
-        kmsKeyId: '',
-      },
-      retention: { count: 1, days: 2 },
-      encryptionKeyFile: '',
-      verify: true,
-    },
-  }),
-  'kit.json',
-);
+    retention: { count: 1, days: 2 },
+    encryptionKeyFile: '',
+    verify: true,
+  },
+};
 
 let fake: FakeApi;
 let api: KubernetesApi;

@@ -1,6 +1,6 @@
 // `binnacle reconcile`: the reconciler on Kubernetes, and the Job that waits for it.
 import { KubernetesApi, isInProgress, type ReconcilerStatus } from '../kubernetes/index.ts';
-import { readKitFile } from '../kubernetes/kit-reader.ts';
+import { readKitFile } from '../cluster-config/kit-reader.ts';
 import { reconcile } from '../reconcile/index.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import { boolFlag, durationFlag, type Flags } from '../terminal/flags.ts';

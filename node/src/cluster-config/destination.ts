@@ -9,7 +9,7 @@ export type DestinationConfig =
 
 /**
  * @param cluster names the default prefix in a bucket
- * @param volumePath where a volume is mounted
+ * @param volumePath where a volume is mounted; only kind: directory has a path of its own
  */
 export function destinationOf(
   destination: DestinationConfig,
@@ -25,5 +25,5 @@ export function destinationOf(
   if (kind === 'gcs') return { kind, ...placeOf(destination.gcs) };
   if (kind === 's3')
     return { kind, serverSideEncryption: 'none', kmsKeyId: '', ...placeOf(destination.s3) };
-  return { kind: 'volume', path: kind === 'directory' ? path : volumePath };
+  return { kind: 'volume', path: path || volumePath };
 }

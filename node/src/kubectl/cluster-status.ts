@@ -39,12 +39,25 @@ type Reported = z.infer<typeof reported>;
 
 const storedPolicy = z.object({ accept: z.string(), advertise: z.string() });
 
-const withSecondary = z.object({ secondaryBackup: z.object({}) });
+/** Each alternative is the form of one release: the second is that of 0.9.0. */
+const withSecondary = z.union([
+  z.object({
+    backup: z.object({
+      secondary: z.object({
+        destination: z.object({ kind: z.string().refine((kind) => kind !== 'none') }),
+      }),
+    }),
+  }),
+  z.object({ secondaryBackup: z.object({}) }),
+]);
 
-/** The parts of kit.json that every release has. */
+/** The parts of kit.json that every release has. 0.9.0 has `backup` only if it is enabled. */
 const storedConfiguration = z
-  .object({ tls: z.object({ issuer: z.string() }), backup: z.object({}).nullish() })
-  .transform(({ tls, backup }) => ({ issuer: tls.issuer, hasBackups: Boolean(backup) }));
+  .object({
+    tls: z.object({ issuer: z.string() }),
+    backup: z.object({ enabled: z.boolean().default(true) }).nullish(),
+  })
+  .transform(({ tls, backup }) => ({ issuer: tls.issuer, hasBackups: backup?.enabled === true }));
 
 const recordOf = <T>(schema: z.ZodType<T>, text: string | undefined) =>
   text === undefined ? undefined : (jsonRecordIn(schema, text) ?? DAMAGED);

@@ -20,8 +20,6 @@ export class RecordError extends Error {
   override name = 'RecordError';
 }
 
-export const nonEmpty = z.string().min(1, 'a non-empty string');
-
 export function integerFrom(least: number): z.ZodNumber {
   const expected = `an integer of at least ${least}`;
   return z.number(expected).refine((value) => Number.isInteger(value) && value >= least, expected);
@@ -31,14 +29,10 @@ export function integerFrom(least: number): z.ZodNumber {
  * @param schema its own messages complete "must be …"
  * @throws RecordError
  */
-export function parseJsonRecord<T>(
-  schema: z.ZodType<T>,
-  text: string,
-  reviver?: (key: string, value: unknown) => unknown,
-): T {
+export function parseJsonRecord<T>(schema: z.ZodType<T>, text: string): T {
   let value: unknown;
   try {
-    value = JSON.parse(text, reviver);
+    value = JSON.parse(text);
   } catch (error) {
     throw new RecordError(`is not valid JSON: ${messageOf(error)}`);
   }

@@ -14,7 +14,7 @@ import {
   type Secret,
   type StatefulSet,
 } from '../kubernetes/index.ts';
-import { parseKitFile } from '../kubernetes/kit-reader.ts';
+import { parseKitFile } from '../cluster-config/kit-reader.ts';
 import { mergeRetirements } from '../server-flags/tls-policy.ts';
 import { parseAuthority } from './authority-state.ts';
 import { splitLinks, type StoredLeaf } from './certificates.ts';

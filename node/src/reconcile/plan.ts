@@ -80,10 +80,10 @@ function finalGate({ observed, changed }: PlanInput, policy: Policy): MemberCond
 
 /** Returns undefined if the certificates need no action. */
 function planCertificates(input: PlanInput, isInUse: boolean): Step | undefined {
-  const { issuer, certManager, provided, trustBundle } = input.kit.tls;
+  const { issuer, provided, trustBundle } = input.kit.tls;
   const fail = (message: string): Step => ({ action: { kind: 'fail', message } });
-  // After a rollback to a release before 0.5, the issuer writes the mounted Secrets itself.
-  if (issuer !== 'self' && (certManager ?? provided) === undefined) {
+  // With `mode: plain`, the user may remove their Secrets' names while members still use TLS.
+  if (issuer === 'provided' && provided === undefined) {
     const problems = mountedProblems(input);
     return problems === '' ? undefined : fail(`tls.issuer is ${issuer}, but ${problems}`);
   }

@@ -15,7 +15,7 @@ import { reconcile } from './reconcile.ts';
 import { allows, rbacRulesOf } from './testing/rbac.ts';
 import { CertificateTask } from './certificate-task.ts';
 import { runTask } from './testing/run-task.ts';
-import { START_MS, testKit } from './testing/kit.ts';
+import { kitJson, START_MS, testKit } from './testing/kit.ts';
 import { SimulatedCluster } from './testing/simulated-cluster.ts';
 import { growVolumes } from './volumes/grow.ts';
 
@@ -91,7 +91,7 @@ it('protects new and existing objects from pruning', async () => {
 });
 
 it('follows the ConfigMap, not the older file that is mounted', async () => {
-  const newest = JSON.stringify(testKit({ mode: 'plain' }));
+  const newest = kitJson(testKit({ mode: 'plain' }));
   server.put('/api/v1/namespaces/c/configmaps', {
     metadata: { namespace: 'c', name: 'binnacle-config' },
     data: { 'kit.json': newest },

@@ -12,7 +12,7 @@ import {
 import { BackupError } from '../../../node/src/backup/errors.ts';
 import { backupOf, manifestText, parseManifest } from '../../../node/src/backup/manifest.ts';
 import { errorFromResponse } from '../../../node/src/kubernetes/errors.ts';
-import { KitFileError, parseKitFile } from '../../../node/src/kubernetes/kit-reader.ts';
+import { KitFileError, parseKitFile } from '../../../node/src/cluster-config/kit-reader.ts';
 import { parseTlsPolicy } from '../../../node/src/server-flags/tls-policy.ts';
 import { parseReport } from '../../../node/src/reconcile/gates.ts';
 import { parsePolicy, writePolicy } from '../../../node/src/reconcile/policy.ts';
@@ -85,38 +85,16 @@ const RECORD = {
   order: { kind: 'recover', survivor: 'm-1', from: 2, clusterId: 'c1', generation: 4 },
 };
 const KIT = {
-  name: 'b',
-  namespace: 'n',
-  clusterDomain: 'cluster.local',
+  installer: { name: 'b', namespace: 'n', storageClass: '' },
   members: 3,
-  tls: {
-    mode: 'mutual',
-    issuer: 'self',
-    caGeneration: 1,
-    caLifetimeDays: 10,
-    certificateLifetimeDays: 5,
-    extraSans: ['x'],
-    serverSecret: 's',
-    peerSecret: 'p',
-    clientSecret: 'c',
-    clientGraceSeconds: 5,
-  },
+  tls: { mode: 'mutual', certificateLifetimeDays: 5, extraSans: ['x'], clientGraceSeconds: 5 },
   storage: { size: '8Gi' },
   backup: {
-    destination: {
-      kind: 's3',
-      bucket: 'b',
-      prefix: 'p',
-      endpoint: '',
-      region: 'r',
-      forcePathStyle: true,
-      serverSideEncryption: 'none',
-      kmsKeyId: '',
-    },
+    enabled: true,
+    destination: { kind: 's3', s3: { bucket: 'ours', prefix: 'p', region: 'r' } },
     retention: { count: 3, days: 7 },
-    encryptionKeyFile: '',
-    verify: true,
   },
+  clients: { shop: { permissions: [{ prefix: '/shop/' }], limits: { storedBytes: '1Gi' } } },
 };
 const REPORT = {
   policy: { accept: 'both', advertise: 'http' },
@@ -171,7 +149,7 @@ const READERS: readonly Reader[] = [
   reader('policy', { accept: 'mutual', advertise: 'https' }, parsePolicy, (policy) =>
     policy === undefined ? '' : writePolicy(policy),
   ),
-  reader('kit file', KIT, (text) => parseKitFile(text, 'kit.json'), JSON.stringify, KitFileError),
+  reader('kit file', KIT, (text) => parseKitFile(text, 'kit.json'), undefined, KitFileError),
   reader('TLS report', REPORT, parseReport),
   reader('manifest', BACKUP, (text) => parseManifest(text, MANIFEST), manifestText, BackupError),
   reader('Status', { reason: 'Conflict', message: 'x' }, (text) =>

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, type TestContext } from 'vitest';
 import type { KitBackup } from '../../../node/src/kubernetes/index.ts';
 import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
-import { startKitPod } from './kit-pod.ts';
+import { startKitPod, type Settings } from './kit-pod.ts';
 
 const VALUE_BYTES = 500_000;
 
@@ -34,7 +34,7 @@ export async function startVolume(
     pod,
     path,
     write,
-    configure: (more: Partial<KitBackup>, secondary?: Partial<KitBackup>) =>
+    configure: (more: Partial<KitBackup>, secondary?: Settings) =>
       pod.configure({ ...settings, ...more }, secondary),
     resize: (bytes: number) => execFileSync('mount', ['-o', `remount,size=${bytes}`, path]),
     stored: () =>

@@ -8,26 +8,13 @@ import { startCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
 import { startStub } from './http-stub.ts';
+import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
 
 const kitFileOf = (path: string) => ({
-  name: 'binnacle',
+  ...testKit({ mode: 'plain' }, 1),
   namespace: 'db',
-  clusterDomain: 'cluster.local',
-  members: 1,
-  storage: { size: '8Gi' },
-  tls: {
-    mode: 'plain',
-    issuer: 'self',
-    caGeneration: 1,
-    caLifetimeDays: 3650,
-    certificateLifetimeDays: 365,
-    extraSans: [],
-    serverSecret: 's',
-    peerSecret: 'p',
-    clientSecret: 'c',
-  },
   backup: {
-    destination: { kind: 'volume', path },
+    destination: { kind: 'volume' as const, path },
     retention: { count: 28, days: 7 },
     encryptionKeyFile: '',
     verify: true,
@@ -46,7 +33,7 @@ test(
     const [volume = '', kit = '', copy = ''] = ['volume', 'kit.json', 'copy'].map((name) =>
       join(cluster.directory, name),
     );
-    writeFileSync(kit, JSON.stringify(kitFileOf(volume)));
+    writeFileSync(kit, kitJson(kitFileOf(volume)));
     // The job only writes its status there.
     using api = await startStub(({ method }, response) =>
       response.writeHead(method === 'GET' ? 404 : 200).end('{"metadata":{}}'),

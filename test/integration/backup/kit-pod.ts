@@ -8,26 +8,12 @@ import { FakeApi } from '../../../node/src/kubernetes/testing/fake-api.ts';
 import type { BackupStatus } from '../../../node/src/wire/backup-status.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
+import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
 
-const KIT = {
-  name: 'binnacle',
-  namespace: 'shop',
-  clusterDomain: 'cluster.local',
-  members: 1,
-  storage: { size: '8Gi' },
-  tls: {
-    mode: 'plain',
-    issuer: 'self',
-    caGeneration: 1,
-    caLifetimeDays: 3650,
-    certificateLifetimeDays: 365,
-    extraSans: [],
-    serverSecret: 's',
-    peerSecret: 'p',
-    clientSecret: 'c',
-  },
-};
+const KIT = { ...testKit({ mode: 'plain' }, 1), namespace: 'shop' };
 const BACKUP = { retention: { count: 28, days: 7 }, encryptionKeyFile: '', verify: true };
+
+export type Settings = Partial<KitBackup> & Pick<KitBackup, 'destination'>;
 
 export async function startKitPod(stack: AsyncDisposableStack) {
   const cluster = stack.adopt(await startCluster(), (one) => one.stop());
@@ -47,10 +33,10 @@ export async function startKitPod(stack: AsyncDisposableStack) {
     client,
     api,
     environment,
-    configure(backup: Partial<KitBackup>, secondary?: Partial<KitBackup>): void {
+    configure(backup: Settings, secondary?: Settings): void {
       const secondaryBackup = secondary && { ...BACKUP, ...secondary, maxAgeHours: 50 };
-      const kit = { ...KIT, backup: { ...BACKUP, ...backup }, secondaryBackup };
-      writeFileSync(kitFile, JSON.stringify(kit));
+      const kit = { ...KIT, backup: { ...BACKUP, ...backup } };
+      writeFileSync(kitFile, kitJson({ ...kit, ...(secondaryBackup && { secondaryBackup }) }));
     },
     run: (args: readonly string[], credentials = {}) =>
       runBinnacle([...args, `--endpoints=${cluster.endpoints.join()}`], {

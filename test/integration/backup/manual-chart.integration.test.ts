@@ -8,6 +8,7 @@ import { parseAllDocuments } from 'yaml';
 import { commandsOf } from '../../support/manual.ts';
 import { oracle, repositoryDirectory } from '../../support/paths.ts';
 import { runInShell } from '../../support/shell.ts';
+import { parseKitFile } from '../../../node/src/cluster-config/kit-reader.ts';
 
 interface Rendered {
   readonly kind: string;
@@ -36,7 +37,7 @@ async function render(anchor: string, continuous: boolean): Promise<Rendered[]> 
 
 function settingsIn(objects: readonly Rendered[]): unknown {
   const { data } = objects.find(({ metadata }) => metadata.name === 'binnacle-config') ?? {};
-  return JSON.parse(data?.['kit.json'] ?? '{}');
+  return parseKitFile(data?.['kit.json'] ?? '', 'kit.json');
 }
 
 describe.skipIf(!hasHelm).for([true, false])('archiving: %s', (isArchiving) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { startKitPod } from './kit-pod.ts';
 
-const KEEP_ONE = { retention: { count: 1, days: 0 }, verify: false };
+const KEEP_ONE = { retention: { count: 1, days: 1 }, verify: false };
 
 async function start(stack: AsyncDisposableStack) {
   const pod = await startKitPod(stack);
@@ -22,7 +22,9 @@ async function start(stack: AsyncDisposableStack) {
     count: (name: string) =>
       readdirSync(pathOf(name)).filter((one) => /\d.*\.json$/.test(one)).length,
     async backUp(...flags: string[]): Promise<void> {
-      const { code, stderr } = await pod.run(['backup', 'run', ...flags]);
+      // The configuration keeps every backup for at least a day.
+      const given = flags.length > 0 ? flags : ['--keep-days=0'];
+      const { code, stderr } = await pod.run(['backup', 'run', ...given]);
       expect(code, stderr).toBe(0);
     },
   };
@@ -38,7 +40,7 @@ test(
     await backUp('--secondary');
     await backUp();
     await backUp('--secondary', '--keep=1', '--keep-days=0');
-    const pruned = await pod.run(['backup', 'prune']);
+    const pruned = await pod.run(['backup', 'prune', '--keep-days=0']);
     expect(pruned).toMatchObject({ code: 1, stderr: expect.stringContaining('the same place') });
     expect(count('far')).toBe(3);
     for (const entry of ['status.json', 'secondary.json'] as const) {

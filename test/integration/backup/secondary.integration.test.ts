@@ -84,14 +84,15 @@ test('two endpoints of one server do not prune each other', options, async () =>
   await using stack = new AsyncDisposableStack();
   const { pod, far, succeed } = await startBoth(stack);
   const endpoint = far.destination.endpoint.replace('127.0.0.1', 'localhost');
-  const first = { destination: { ...far.destination, endpoint }, retention: { count: 1, days: 0 } };
+  const first = { destination: { ...far.destination, endpoint }, retention: { count: 1, days: 1 } };
+  const firstRun = ['backup', 'run', '--keep-days=0'];
   pod.configure(first, { destination: far.destination });
-  for (const args of [SECONDARY_RUN, SECONDARY_RUN, ['backup', 'run']]) await succeed(args, FAR);
+  for (const args of [SECONDARY_RUN, SECONDARY_RUN, firstRun]) await succeed(args, FAR);
   expect(far.manifests()).toHaveLength(3);
   expect(pod.status('status.json')?.lastWarning).toContain('the same place');
 
   pod.configure(first);
-  await succeed(['backup', 'run'], FAR);
+  await succeed(firstRun, FAR);
   expect(far.manifests()).toHaveLength(1);
   expect(pod.status('status.json')?.lastWarning).toBe('');
 });

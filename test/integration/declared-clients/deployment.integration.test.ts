@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { FakeApi } from '../../../node/src/kubernetes/testing/fake-api.ts';
-import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
+import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
 import { BINARY } from '../../support/binary.ts';
 
 test('exits with status 0 when its pod is deleted', async () => {
   const api = new FakeApi();
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-clients-'));
   const file = join(directory, 'kit.json');
-  writeFileSync(file, JSON.stringify(testKit()));
+  writeFileSync(file, kitJson(testKit()));
   const env = { BINNACLE_KIT_FILE: file, BINNACLE_TEST_KUBERNETES_API: await api.start() };
   const child = spawn(BINARY, ['reconcile', '--watch'], {
     env: { ...process.env, ...env },

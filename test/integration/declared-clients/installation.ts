@@ -30,7 +30,7 @@ import { runTask } from '../../../node/src/reconcile/testing/run-task.ts';
 import { problemText } from '../../../node/src/reconcile/clients/accounts.ts';
 import { CertManager } from '../../../node/src/reconcile/testing/cert-manager.ts';
 import { ISSUER_SETTINGS, putLeaf } from '../../../node/src/reconcile/testing/issuers.ts';
-import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
+import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
 import { MemoryApi } from '../../../node/src/reconcile/testing/memory-api.ts';
 import { restore } from '../../../node/src/recovery/index.ts';
 import { TestMember } from '../../support/member.ts';
@@ -95,7 +95,7 @@ export class Installation {
     };
     api.put(CONFIG_MAPS, {
       metadata: { name: 'binnacle-config' },
-      data: { 'kit.json': JSON.stringify(this.kit) },
+      data: { 'kit.json': kitJson(this.kit) },
     });
     api.put(STATEFUL_SETS, { metadata: { name: 'binnacle' }, spec: { replicas: 1 } });
     api.put(PODS, { metadata: { name: 'binnacle-0' }, status: { podIP: '127.0.0.1' } });

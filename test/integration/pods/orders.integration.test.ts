@@ -7,27 +7,11 @@ import { Client } from '../../../node/src/client/index.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
 
 const TIMEOUT_MS = 100_000;
 /** The settings that the chart mounts into its Jobs. */
-const KIT = {
-  name: 'store',
-  namespace: 'shop',
-  clusterDomain: 'cluster.local',
-  members: 3,
-  tls: {
-    mode: 'plain',
-    issuer: 'self',
-    caGeneration: 1,
-    caLifetimeDays: 1,
-    extraSans: [],
-    certificateLifetimeDays: 1,
-    serverSecret: 's',
-    peerSecret: 'p',
-    clientSecret: 'c',
-  },
-  storage: { size: '1Gi' },
-};
+const KIT = { ...testKit({ mode: 'plain' }), name: 'store', namespace: 'shop' };
 
 let set: TestStatefulSet;
 let client: Client;
@@ -144,7 +128,7 @@ test('all members switch to a restore, which is then recorded as the current dat
   await client.put('kept', 'changed');
   const before = set.record;
   const kitFile = join(set.directory, 'kit.json');
-  writeFileSync(kitFile, JSON.stringify(KIT));
+  writeFileSync(kitFile, kitJson(KIT));
   await binnacle(restoring(), {
     BINNACLE_KIT_FILE: kitFile,
     BINNACLE_TEST_KUBERNETES_API: set.api.url,

@@ -13,7 +13,7 @@ import {
 } from '../../kubernetes/index.ts';
 import { FakeApi } from '../../kubernetes/testing/fake-api.ts';
 import { reconcile, type ReconcileOptions } from '../reconcile.ts';
-import { testKit } from '../testing/kit.ts';
+import { kitJson, testKit } from '../testing/kit.ts';
 
 const CORE = '/api/v1/namespaces/c';
 const SETS = '/apis/apps/v1/namespaces/c/statefulsets';
@@ -51,7 +51,7 @@ function start(identity: string) {
 }
 
 function configure(kit: KitFile) {
-  const data = { 'kit.json': JSON.stringify(kit) };
+  const data = { 'kit.json': kitJson(kit) };
   server.put(`${CORE}/configmaps`, { metadata: { name: 'binnacle-config' }, data });
   return configurationId(data['kit.json']);
 }

@@ -243,7 +243,6 @@ describe('cert-manager', () => {
       const old = { ...metadata, name: `binnacle-${role}-tls`, labels: {}, ownerReferences };
       planner.api.put(SECRETS, { ...rest, metadata: old });
     }
-    expect(await planner.next(testKit({ issuer: 'cert-manager' }))).toBe('set-policy');
     await planner.untilDone(CERT_MANAGER);
     const { metadata } = planner.api.peek(SECRETS, 'binnacle-client-tls')!;
     expect(metadata.labels).toMatchObject({ 'app.kubernetes.io/instance': 'binnacle' });

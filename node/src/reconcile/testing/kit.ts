@@ -1,5 +1,11 @@
 // The default configuration for tests.
-import type { KitClient, KitFile, KitTls } from '../../kubernetes/index.ts';
+import type {
+  KitBackup,
+  KitClient,
+  KitDestination,
+  KitFile,
+  KitTls,
+} from '../../kubernetes/index.ts';
 
 export const START_MS = Date.parse('2026-01-01T00:00:00Z');
 
@@ -46,4 +52,43 @@ export function testClient(client: Partial<KitClient> & Pick<KitClient, 'name'>)
     secret: { name: `binnacle-${client.name}`, mountPath: '/nonexistent', keys },
     ...client,
   };
+}
+
+function destinationJson({ kind, ...place }: KitDestination, isOwnVolume = false) {
+  if (kind !== 'volume') return { kind, [kind]: place };
+  return { kind: isOwnVolume ? 'volume' : 'directory', ...place };
+}
+
+function backupJson({ destination, encryptionKeyFile, pruneWhenFull, ...others }: KitBackup) {
+  return {
+    compression: 'none',
+    ...others,
+    destination: destinationJson(destination, pruneWhenFull),
+    encryption: { keyFile: encryptionKeyFile },
+  };
+}
+
+/** The text of a kit.json from which jobs derive `kit`, which must not have `bootstrap`. */
+export function kitJson(kit: KitFile, clientGraceSeconds = 0): string {
+  const { name, namespace, clusterDomain, storage, backup, secondaryBackup, clients = [] } = kit;
+  const unset = { oldCaIdleMinutes: 0, rotateInBackground: false, pinIssuer: false };
+  const secondary = secondaryBackup && backupJson(secondaryBackup);
+  return JSON.stringify({
+    installer: { name, namespace, storageClass: storage.class ?? '', backupClaim: backup?.claim },
+    members: kit.members,
+    stopped: kit.stopped,
+    commonLabels: kit.common?.labels,
+    commonAnnotations: kit.common?.annotations,
+    storage,
+    tls: { ...unset, clientGraceSeconds, clusterDomain, ...kit.tls },
+    backup: backup ? { enabled: true, ...backupJson(backup), secondary } : undefined,
+    clients: Object.fromEntries(clients.map((client) => [client.name, clientJson(client)])),
+  });
+}
+
+/** The last permission of a client that compacts is that of its API server. */
+function clientJson({ compacts, permissions, ...others }: KitClient) {
+  if (!compacts) return { ...others, permissions };
+  const { prefix } = permissions.at(-1)!;
+  return { ...others, permissions: permissions.slice(0, -1), kubernetesApiServer: { prefix } };
 }

@@ -22,6 +22,7 @@ import { parsePolicy, type Policy } from '../policy.ts';
 import { CertManager } from './cert-manager.ts';
 import { MemoryApi } from './memory-api.ts';
 import { isTrusted, type Side } from './trust.ts';
+import { kitJson } from './kit.ts';
 
 /** Coarse, because each check takes a few milliseconds. */
 const STEP_MS = 15_000;
@@ -98,7 +99,7 @@ export class SimulatedCluster {
     });
     this.api.put(CONFIG_MAPS, {
       metadata: { namespace, name: `${name}-config` },
-      data: { 'kit.json': JSON.stringify(kit) },
+      data: { 'kit.json': kitJson(kit, this.options.clientGraceMs / 1000) },
     });
     this.api.put(STATEFUL_SETS, {
       metadata: { namespace, name, uid: 'u' },

@@ -15,7 +15,7 @@ import {
   type Pod,
   type StatefulSet,
 } from '../../kubernetes/index.ts';
-import { testKit } from './kit.ts';
+import { kitJson, testKit } from './kit.ts';
 import { MemoryApi } from './memory-api.ts';
 
 /** No volume of this class is ever provisioned. */
@@ -56,7 +56,7 @@ export class SimulatedStatefulSet {
   deployConfigMap({ members, stopped, size, generation, class: name }: Settings): void {
     const storage = { size, class: name, ...(generation > 1 && { generation }) };
     this.kit = { ...testKit({}, members), stopped, storage };
-    const data = { 'kit.json': JSON.stringify(this.kit) };
+    const data = { 'kit.json': kitJson(this.kit) };
     this.api.put(CONFIG_MAPS, { metadata: { name: 'binnacle-config' }, data });
   }
 

@@ -1,7 +1,9 @@
-// Reads kit.json. index.ts does not export this file, so that members do not load zod.
-import { RecordError, parseJsonRecord } from '../platform/json-record.ts';
+// Reads kit.json, which installers write to the <name>-config ConfigMap.
+import { messageOf } from '../base/index.ts';
+import type { KitFile } from '../kubernetes/index.ts';
 import { readTextFile } from '../platform/user-files.ts';
-import { kitFile, type KitFile } from './kit-file.ts';
+import { jobSettings, withJobKeys } from './job-settings.ts';
+import { kitFileOf } from './kit-file.ts';
 
 /** The file is missing or invalid. The message names the field. */
 export class KitFileError extends Error {
@@ -10,18 +12,6 @@ export class KitFileError extends Error {
     this.name = 'KitFileError';
   }
 }
-
-/** A section that is null is not set. */
-const SECTIONS = [
-  'bootstrap',
-  'certManager',
-  'provided',
-  'trustBundle',
-  'claim',
-  'secondaryBackup',
-];
-const withoutNullSections = (key: string, value: unknown): unknown =>
-  value === null && SECTIONS.includes(key) ? undefined : value;
 
 /**
  * The pod's namespace takes precedence, because in a copied namespace the file still names the
@@ -47,9 +37,14 @@ export async function readKitFile(path: string, podNamespace?: string): Promise<
  * @throws KitFileError
  */
 export function parseKitFile(text: string, path: string): KitFile {
+  let value: unknown;
   try {
-    return parseJsonRecord(kitFile, text, withoutNullSections);
+    value = JSON.parse(text);
   } catch (error) {
-    throw error instanceof RecordError ? new KitFileError(path, error.message) : error;
+    throw new KitFileError(path, `is not valid JSON: ${messageOf(error)}`);
   }
+  const result = jobSettings.safeParse(withJobKeys(value));
+  if (result.success) return kitFileOf(result.data);
+  const { path: key, message } = result.error.issues[0]!;
+  throw new KitFileError(path, key.length > 0 ? `${key.join('.')}: ${message}` : message);
 }
