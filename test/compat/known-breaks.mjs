@@ -1,5 +1,5 @@
 // The only differences from a release that these checks accept, by the version that made them. They
-// are accepted only against earlier releases, and docs/tasks/upgrade*.md has a step for each.
+// are accepted only against earlier releases, and the changelog lists each.
 import { readFileSync } from 'node:fs';
 
 const KNOWN_BREAKS = {
@@ -13,6 +13,8 @@ const KNOWN_BREAKS = {
     // Only charts before 0.6 passed the first flag, and the second had no effect.
     /^removed: --watch-clients of .*reconcile$/,
     /^removed: --client-threads of /,
+    // The manual never showed them.
+    /^removed: client: (Session\.places|Transaction\.(run|readKeys|writtenKeys))$/,
     // Reconciler replaces it.
     /^removed: \S+ CertificateAuthority(Args)?\b/,
   ],

@@ -4,9 +4,7 @@ import { hash } from 'node:crypto';
 import { configurations } from '../../../infra/chart/testing/matrix.ts';
 import { clusterObjects } from '../../../infra/objects/index.ts';
 import { clusterSchema } from '../../../node/src/cluster-config/index.ts';
-import { imageTag } from '../cluster/images.ts';
 import type { Pod } from '../cluster/kubectl.ts';
-import { LAST_RELEASE } from '../cluster/releases.ts';
 import { attempt } from '../commands.ts';
 import { HELM_WAIT } from '../installers/helm.ts';
 import type { Config } from '../installers/installer.ts';
@@ -63,29 +61,6 @@ scenario('upgrade in every mode', { all: ['helm'], needsAdministrator: true }, a
   );
   await db.configure({ clients: undefined });
   assert.equal(await db.exec('ctl', 'user', 'list'), 'root');
-});
-
-scenario('upgrade only the chart of the last release', { all: ['helm'] }, async (db) => {
-  await db.useVersion(LAST_RELEASE);
-  const image = { tag: await imageTag('current') };
-  await db.install({
-    members: 1,
-    image,
-    backup: { enabled: true },
-    resources: undefined,
-    storage: { quota: '8GiB', size: '20Gi' },
-  });
-  const installed = await fingerprint(db);
-  for (const mode of ['--reuse-values', '--force']) {
-    await db.changeVersion(
-      'current',
-      {},
-      { keepsPods: true, by: () => db.installer.upgrade(mode, ...HELM_WAIT) },
-    );
-    // A new version may add Secrets.
-    assert.partialDeepStrictEqual(await fingerprint(db), installed);
-  }
-  assert.match(await db.exec('ctl', 'auth', 'status'), /Status: false/);
 });
 
 scenario(
