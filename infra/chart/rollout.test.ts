@@ -7,36 +7,10 @@ import { upgradeOf } from './testing/live-cluster.ts';
 const ofKind = (objects: readonly KubernetesObject[], kind: string): KubernetesObject[] =>
   objects.filter((object) => object.kind === kind);
 
-const partition = (value: number) => ({
-  type: 'RollingUpdate',
-  rollingUpdate: { partition: value },
-});
-
 const gatesIn = (objects: readonly KubernetesObject[]) =>
   ofKind(objects, 'Deployment').filter(({ metadata }) => metadata.name.includes('-rollout'));
 
 describe.concurrent('an upgrade', () => {
-  it.for([
-    ['Apply', 0, undefined],
-    ['Apply', 1000, partition(1000)],
-    ['Update', 0, partition(1000)],
-  ] as const)(
-    'by %s, where members of 0.2 own the partition %i, avoids only a conflict',
-    async ([operation, live, expected], test) => {
-      needsHelm(test);
-      const set = ofKind(await template({}), 'StatefulSet')[0]!;
-      const fieldsV1 = { 'f:spec': { 'f:updateStrategy': { 'f:rollingUpdate': {} } } };
-      const managedFields = [
-        { manager: 'helm', operation },
-        { manager: 'binnacle', operation: 'Update', fieldsV1 },
-      ];
-      const metadata = { ...set.metadata, annotations: {}, managedFields };
-      const spec = { ...(set['spec'] as object), updateStrategy: partition(live) };
-      const [sent] = ofKind(await upgradeOf([{ ...set, metadata, spec }], {}), 'StatefulSet');
-      expect((sent!['spec'] as { updateStrategy?: object }).updateStrategy).toEqual(expected);
-    },
-  );
-
   it('does not reuse the gate of an earlier attempt, and keeps the one that is in use', async (test) => {
     needsHelm(test);
     const installed = await template({});

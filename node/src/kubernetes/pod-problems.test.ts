@@ -26,7 +26,7 @@ test.each(['ErrImagePull', 'ImagePullBackOff'])('%s names the image and the keys
   expect(shown(withContainer({ image: 'example.com/b:1', state }))).toMatch(
     /^pod\/store-0: ErrImagePull: not \[2Jfound\n.*example.com\/b:1 exists.*image.pullSecrets/,
   );
-  expect(shown(withContainer({ image: 'localhost/b:1', state }))).toContain('builds and loads it');
+  expect(shown(withContainer({ image: 'localhost/b:1', state }))).toContain('kind load');
 });
 
 test('a crash loop is reported in both of its states, and a single exit is not', () => {
