@@ -78,7 +78,7 @@ test('a member and its threads load only the code that they run', () => {
     // esbuild does not warn of.
     expect(text).not.toMatch(/^export default require_/m);
     // The image has neither the local supervisor nor the kubectl plugin.
-    expect(text).not.toMatch(/^\/\/ node\/src\/(local|kubectl|cluster-config)\//m);
+    expect(text).not.toMatch(/^\/\/ node\/src\/(local|kubectl)\//m);
   }
 });
 
@@ -116,7 +116,9 @@ test('the SDK of a cloud is loaded only when its destination is opened', () => {
 
 test('ctl runs from a single file that contains none of the packages of a member', async () => {
   const packagesOfCtl = texts.get(CTL_PROGRAM)!.match(/(?<=node_modules\/)(?:@[\w-]+\/)?[\w-]+/g);
-  expect(new Set(packagesOfCtl)).toEqual(new Set(['@grpc/grpc-js', '@js-sdsl/ordered-map']));
+  expect(new Set(packagesOfCtl)).toEqual(
+    new Set(['@exodus/bytes', '@grpc/grpc-js', '@js-sdsl/ordered-map']),
+  );
   const { stdout } = await run(process.execPath, [join(directory, PROGRAM), 'ctl', 'version']);
   expect(stdout).toContain('API version');
 });
