@@ -14,7 +14,7 @@ const KNOWN_BREAKS = {
     /^removed: --watch-clients of .*reconcile$/,
     /^removed: --client-threads of /,
     // The manual never showed them.
-    /^removed: client: (Session\.places|Transaction\.(run|readKeys|writtenKeys))$/,
+    /^removed: client: (Session\.places|Transaction\.(run|readKeys|writtenKeys))\b/,
     // Reconciler replaces it.
     /^removed: \S+ CertificateAuthority(Args)?\b/,
   ],
