@@ -94,3 +94,17 @@ test('a failed bootstrap is reported for the pod that is retrying it', () => {
   expect(shown(retrying, failed('store', 5))).toBe('');
   expect(shown(retrying, failed('another', 20))).toBe('');
 });
+
+test('a pod that no scheduler considers is reported with the name of its scheduler', () => {
+  const pod = {
+    metadata: { name: 'binnacle-2', creationTimestamp: new Date(0).toISOString() },
+    spec: { schedulerName: 'not-installed' },
+    status: { phase: 'Pending' },
+  };
+  expect(podProblems([pod], [], 'kubectl', 1_000)).toEqual([]);
+  expect(podProblems([pod], [], 'kubectl', 11_000)).toMatchObject([
+    { reason: 'NotScheduled', detail: expect.stringContaining('not-installed') },
+  ]);
+  const gated = { ...pod, status: { conditions: [{ type: 'PodScheduled', status: 'False' }] } };
+  expect(podProblems([gated], [], 'kubectl', 11_000)).toEqual([]);
+});

@@ -8,7 +8,11 @@ import { isStranded } from './volume-placement.ts';
 export interface Workload {
   readonly kind?: string;
   readonly metadata: ObjectMeta;
-  readonly spec?: { readonly replicas?: number; readonly nodeName?: string };
+  readonly spec?: {
+    readonly replicas?: number;
+    readonly nodeName?: string;
+    readonly schedulerName?: string;
+  };
   readonly status?: {
     readonly phase?: string;
     readonly conditions?: readonly Condition[];
@@ -46,6 +50,8 @@ export interface PodProblem {
  * while.
  */
 const MOUNT_GRACE_MS = 120_000;
+/** A scheduler that is running responds to a new pod sooner. */
+const SCHEDULER_GRACE_MS = 10_000;
 /** A member exits once on purpose, for example during a restore. */
 const CRASH_LOOP_RESTARTS = 2;
 
@@ -61,6 +67,7 @@ export function podProblems(
   workloads: readonly Workload[],
   events: readonly WorkloadEvent[],
   kubectl: string,
+  nowMs = Date.now(),
 ): PodProblem[] {
   return workloads.flatMap((workload) => {
     const { kind = 'Pod', metadata } = workload;
@@ -72,6 +79,7 @@ export function podProblems(
     const found =
       kind === 'Pod'
         ? (unschedulable(workload, kubectl) ??
+          ignoredByScheduler(workload, nowMs) ??
           containerProblem(workload, kubectl) ??
           failedMount(workload, own, kubectl) ??
           failedBootstrap(workload, events, kubectl))
@@ -100,6 +108,22 @@ function unschedulable({ status }: Workload, kubectl: string): Found {
   if (condition === undefined) return undefined;
   const detail = (condition.message ?? '').replace(/\s*(no new claims to|preemption:).*$/s, '');
   return { reason: 'Unschedulable', detail, fix: schedulingFix(detail, kubectl) };
+}
+
+/** Kubernetes reports nothing about a pod whose scheduler does not exist. */
+function ignoredByScheduler({ metadata, spec, status }: Workload, nowMs: number): Found {
+  const isSeen = spec?.nodeName !== undefined || (status?.conditions ?? []).length > 0;
+  const ageMs = nowMs - Date.parse(metadata.creationTimestamp ?? '');
+  if (isSeen || status?.phase !== 'Pending' || !(ageMs > SCHEDULER_GRACE_MS)) return undefined;
+  const scheduler = spec?.schedulerName ?? 'default-scheduler';
+  return {
+    reason: 'NotScheduled',
+    detail: `the scheduler ${scheduler} has not considered the pod`,
+    fix:
+      scheduler === 'default-scheduler'
+        ? 'Check that kube-scheduler is running.'
+        : 'Install or start that scheduler, or correct podSpec.schedulerName in the configuration.',
+  };
 }
 
 /**
@@ -163,7 +187,7 @@ function imageFix(image: string): string {
 }
 
 function failedMount(
-  { status }: Workload,
+  { metadata, status }: Workload,
   events: readonly WorkloadEvent[],
   kubectl: string,
 ): Found {
@@ -171,7 +195,11 @@ function failedMount(
   if (status?.phase !== 'Pending' || event === undefined) return undefined;
   const { reason = '', message = '', firstTimestamp, lastTimestamp } = event;
   if (reason !== 'FailedMount' && reason !== 'FailedAttachVolume') return undefined;
-  if (timeOf(lastTimestamp) - timeOf(firstTimestamp) < MOUNT_GRACE_MS) return undefined;
+  // A trial pod does not wait for any object that the kit creates later.
+  const isTrial = metadata.labels?.['app.kubernetes.io/component'] === 'trial';
+  const isCertain = isTrial && /not found|non-existent/.test(message);
+  if (!isCertain && timeOf(lastTimestamp) - timeOf(firstTimestamp) < MOUNT_GRACE_MS)
+    return undefined;
   return {
     reason,
     detail: message,
