@@ -342,6 +342,7 @@ describe.concurrent('notes', () => {
         b: { permissions: [{ prefix: 'b', access: 'write' }], limits: { storedBytes: '1GiB' } },
       },
     },
+    { podSpec: { futureField: { nmae: 1 } }, sidecars: [{ name: 'a', image: 'a', runAsUser: 1 }] },
   ])('warn in the words of the configuration: %j', async (values, test) => {
     needsHelm(test);
     const warnings = warningsOf(clusterSchema.parse(values));

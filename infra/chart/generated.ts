@@ -3,9 +3,11 @@ import { repositoryUrl } from '../../images/repository.ts';
 import { clusterSchema, VERSION } from '../../node/src/cluster-config/index.ts';
 import { OWN_FLAGS, OWN_PREFIXES } from '../../node/src/cluster-config/checks.ts';
 import { CONFLICTS, POD_CONFLICTS } from '../../node/src/cluster-config/conflicts.ts';
+import { KUBERNETES_FIELDS } from '../../node/src/cluster-config/kubernetes-fields.ts';
 import { NO_EFFECT } from '../../node/src/cluster-config/no-effect.ts';
 import { OTHER_CHARTS, PARENT_VALUES } from '../../node/src/cluster-config/other-charts.ts';
 import { OWN_POD_FIELDS } from '../../node/src/cluster-config/pod-spec.ts';
+import { VERBATIM_KEYS } from '../../node/src/cluster-config/verbatim-keys.ts';
 import { alertsIn } from '../objects/alerts.ts';
 import { dashboard } from '../objects/dashboard.ts';
 import { JOB_KEYS } from '../../node/src/cluster-config/job-settings.ts';
@@ -56,6 +58,7 @@ export function generatedFiles(readme: string): Record<string, string> {
     'files/no-effect.json': `${JSON.stringify(NO_EFFECT, null, 1)}\n`,
     'files/own-flags.txt': ownFlags(),
     'files/own-pod-fields.json': `${JSON.stringify(OWN_POD_FIELDS, null, 1)}\n`,
+    'files/kubernetes-fields.json': `${JSON.stringify({ keys: VERBATIM_KEYS, types: KUBERNETES_FIELDS })}\n`,
     'files/alerts.json': `${JSON.stringify(alertsIn(ALERT_PLACEHOLDERS), null, 2)}\n`,
     'files/dashboard.json': `${canonicalJson(dashboard(DASHBOARD_PLACEHOLDERS))}\n`,
     'README.md': withValues(readme),

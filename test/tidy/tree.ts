@@ -35,7 +35,9 @@ export function isThere(path: string): boolean {
 }
 
 const isGenerated = (path: string): boolean =>
-  path.startsWith('node/src/wire/gen/') || path === 'infra/components/args.ts';
+  path.startsWith('node/src/wire/gen/') ||
+  path === 'node/src/cluster-config/kubernetes-fields.ts' ||
+  path === 'infra/components/args.ts';
 
 /** TypeScript written by hand. */
 export const sources: readonly string[] = allFiles.filter(

@@ -14,7 +14,7 @@ rejected: _parents.tpl applies the keys it knows, and the notes list the rest.
 {{- end }}
 {{- $rules := .Files.Get "files/rules.json" | fromJson }}
 {{- include "binnacle.walk" (list $out "" (omit .Values "binnacle.found") $rules) }}
-{{- with $out.wrong }}
+{{- with concat $out.wrong (include "binnacle.checkFields" . | fromJsonArray) }}
 {{- fail (printf "invalid values:\n  %s\n%s\n" (join "\n  " .) ($out.guide | default "")) }}
 {{- end }}
 {{- range $out.foreign }}{{ include "binnacle.warn" (list $ .) }}{{ end }}

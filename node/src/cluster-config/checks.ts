@@ -12,6 +12,7 @@ import { podSpecProblems } from './pod-spec.ts';
 import { autoMemory, quantityValue, quotaBytes } from './quantity.ts';
 import { memberResources, quotaSteps } from './sizing.ts';
 import { retentionProblem } from './store.ts';
+import { misspeltFields, unknownFieldWarnings } from './unknown-fields.ts';
 
 /** Flags that the kit sets or that would break its assumptions. */
 export const OWN_FLAGS: ReadonlySet<string> = new Set([
@@ -110,6 +111,7 @@ export function contradictions(config: ClusterConfig, namespace = ''): Finding[]
     ...requestsAboveLimits(['reconcile', 'resources'], config.reconcile.resources),
     ...requestsAboveLimits(['backup', 'resources'], backup.resources),
     ...podSpecProblems(config.podSpec),
+    ...misspeltFields(config),
     ...config.extraVolumes.flatMap(volumeProblems),
     ...config.extraFlags.flatMap(flagProblems),
   ];
@@ -187,7 +189,11 @@ export function warningsOf(config: ClusterConfig): string[] {
     found.push(
       `tls.certManager.issuerKind: anyone who can request a certificate from this ${issuerKind}, in any namespace, can request CN=root and gets full access; use an Issuer with a CA of its own`,
     );
-  found.push(...clientWarnings(config), ...noEffectWarnings(config));
+  found.push(
+    ...clientWarnings(config),
+    ...noEffectWarnings(config),
+    ...unknownFieldWarnings(config),
+  );
   if (disruptionBudget.enabled && disruptionBudget.maxUnavailable === 0)
     found.push('disruptionBudget.maxUnavailable: 0 blocks draining any node that runs a member');
   for (const [index, { name }] of config.extraEnv.entries())

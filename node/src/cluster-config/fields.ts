@@ -111,7 +111,7 @@ export const labels = () =>
     })
     .meta({ propertyNames: { ...pattern(LABEL_KEY), said: { text: LABEL_KEYS } } });
 
-/** An object that is passed to Kubernetes unchanged. The API server validates it. */
+/** An object that is passed to Kubernetes unchanged. List its key in verbatim-keys.ts. */
 export const verbatim = (what: string) =>
   z.record(z.string(), z.unknown(), { error: `must be ${what}` });
 
