@@ -71,15 +71,18 @@ export async function gatherStatus(
   const set = await kubectl.get<PrintedSet>('statefulset', name);
   if (set === undefined) return undefined;
   const reachable = await reachablePod(kubectl, name);
-  const [pods, findings, reconciler, config, tls, secret, backup, archive] = await Promise.all([
-    kubectl.list<PrintedPod>('pods', `${selectorOf(name)},app.kubernetes.io/component=member`),
+  // These wait for timeouts if a member is down, so objects read meanwhile would be outdated.
+  const [findings, archive] = await Promise.all([
     askMembers(kubectl, reachable),
+    gatherArchiveState(kubectl, name, reachable),
+  ]);
+  const [pods, reconciler, config, tls, secret, backup] = await Promise.all([
+    kubectl.list<PrintedPod>('pods', `${selectorOf(name)},app.kubernetes.io/component=member`),
     gatherReconcilerState(kubectl, name),
     readData(kubectl, 'configmap', `${name}-config`),
     readData(kubectl, 'configmap', `${name}-tls`),
     readData(kubectl, 'secret', serverTls),
     readData(kubectl, 'configmap', `${name}-backup-status`),
-    gatherArchiveState(kubectl, name, reachable),
   ]);
   // Not every user may list them.
   const zones = zonesOf(

@@ -14,7 +14,7 @@ import { staleness } from '../status/reconciler.ts';
 import type { Kubectl } from './kubectl.ts';
 import { readable } from './pod-watch.ts';
 
-const MEMBERS_CHANGED = 'the members have changed since the reconciler checked them';
+export const MEMBERS_CHANGED = 'the members have changed since the reconciler checked them';
 
 export interface ReconcilerState {
   readonly status: ReconcilerStatus | undefined;

@@ -5,6 +5,7 @@ import { statusLines } from './status-text.ts';
 import type { StatusModel } from './status-model.ts';
 
 const NOW = new Date('2026-11-21T12:00:00Z');
+const checked = { ...testStatus(), lastProbeTime: '2026-11-21T11:59:20Z' };
 const member = {
   node: 'node-1',
   zone: 'zone-a',
@@ -34,7 +35,7 @@ const model: StatusModel = {
   policy: { accept: 'mutual', advertise: 'https' },
   certificateNotAfter: new Date('2027-11-21T12:00:00Z'),
   configured: { issuer: 'self', hasBackups: true },
-  reconciler: { status: testStatus(), stale: undefined },
+  reconciler: { status: checked, stale: undefined },
   backup: {
     version: 1,
     lastRunAt: '2026-11-21T11:00:00Z',
@@ -73,7 +74,7 @@ test('members, certificates and the last verified backup', () => {
   ! zone zone-a runs 3 of 3 members (binnacle-0, binnacle-1, binnacle-2): if it fails, the cluster loses quorum
     → make sure that nodes in three zones have free capacity, then raise storage.generation to move the members and their volumes
   TLS         mutual · certificates expire 2027-11-21 (365 days), renewed automatically
-  config      applied
+  config      applied · as of 40 seconds ago
   backup      verified: b1, 60 minutes ago, revision 1,200, 1 key, 30 kB · 4 in /backup`);
 });
 
@@ -107,9 +108,13 @@ test.each<[Partial<StatusModel>, RegExp]>([
   [{ backup: { lastWarning: 'not deleted' } }, /the last run: not deleted/],
   [
     { reconciler: { status: testStatus({ Volumes: ['Failed', 'too small'] }), stale: undefined } },
-    /not applied yet\n +volumes: too small/,
+    /not applied yet · as of .* ago\n +volumes: too small/,
   ],
   [{ reconciler: { status: testStatus(), stale: 'it is down' } }, /config +unknown: it is down/],
+  [
+    { members: [{ ...member, name: 'binnacle-0', state: 'unreachable', role: undefined }] },
+    /config +unknown: the members have changed/,
+  ],
   [{ alarms: ['alarm:NOSPACE'] }, /! alarm:NOSPACE/],
 ])('%j', (more, text) => {
   expect(textOf(more)).toMatch(text);

@@ -9,8 +9,10 @@ import {
 } from '../kubernetes/index.ts';
 import { paint, type Paint } from '../terminal/paint.ts';
 import { ageText } from '../base/index.ts';
+import { asOfText } from '../status/reconciler.ts';
 import { alignedLines } from '../terminal/table.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
+import { MEMBERS_CHANGED, type ReconcilerState } from './reconciler-state.ts';
 import { DAMAGED, type BackupRecord, type MemberRow, type StatusModel } from './status-model.ts';
 
 /** A footer line and its style. */
@@ -87,7 +89,7 @@ function upkeepLines(model: StatusModel, now: Date): Line[] {
   for (const { what, advice } of placementRisks(members.filter(({ role }) => role !== 'learner')))
     lines.push([`! ${what}`, 'yellow'], [`  → ${advice}`]);
   lines.push(tlsLine(model, now));
-  if (reconciler !== undefined) lines.push(...reconcilerLines(reconciler));
+  if (reconciler !== undefined) lines.push(...reconcilerLines(reconciler, members, now));
   for (const { state, summary } of clients)
     lines.push([`client      ${summary}`, state === 'ready' ? undefined : 'red']);
   lines.push(...backupLines(model, now));
@@ -97,12 +99,15 @@ function upkeepLines(model: StatusModel, now: Date): Line[] {
   return lines;
 }
 
-function reconcilerLines({ status, stale }: NonNullable<StatusModel['reconciler']>): Line[] {
+function reconcilerLines(
+  { status, stale }: ReconcilerState,
+  members: readonly MemberRow[],
+  now: Date,
+): Line[] {
   if (stale !== undefined) return [[`config      unknown: ${stale}`, 'red']];
   const open = (status?.conditions ?? []).filter(({ reason }) => reason !== 'UpToDate');
   const isApplied = !open.some((one) => isInProgress(one) || one.reason === 'Failed');
-  return [
-    [`config      ${isApplied ? 'applied' : 'not applied yet'}`],
+  const details = [
     ...open.map((one): Line => [
       `            ${conditionLine(one)}`,
       needsAttention(one) ? 'red' : 'yellow',
@@ -111,6 +116,11 @@ function reconcilerLines({ status, stale }: NonNullable<StatusModel['reconciler'
       .flatMap(noticeLines)
       .map((line): Line => [`            ${line}`, 'yellow']),
   ];
+  // Kubernetes keeps a pod Ready for a while after its member has stopped responding.
+  if (isApplied && members.some(({ state }) => state === 'unreachable'))
+    return [[`config      unknown: ${MEMBERS_CHANGED}`, 'red'], ...details];
+  const age = status === undefined ? '' : ` · ${asOfText(status, now.getTime())}`;
+  return [[`config      ${isApplied ? 'applied' : 'not applied yet'}${age}`], ...details];
 }
 
 function tlsLine(model: StatusModel, now: Date): Line {

@@ -38,6 +38,10 @@ export function staleness(
   return 'the reconciler has not seen the current configuration';
 }
 
+/** The conditions are older than what is read from the members, and can disagree with it. */
+export const asOfText = (status: ReconcilerStatus, nowMs: number): string =>
+  `as of ${ageText(statusAgeMs(status, nowMs))} ago`;
+
 /** @param kubectl the command prefix for hints, such as `kubectl -n db` */
 export function reconcilerFindings(
   status: ReconcilerStatus | undefined,
@@ -49,7 +53,8 @@ export function reconcilerFindings(
     const advice = `changes are not applied while it is down; check \`${kubectl} describe ${deployment}\` and \`${kubectl} logs ${deployment}\``;
     return [{ severity: 'warning', what: stale, advice }];
   }
-  const conditions = status?.conditions ?? [];
+  if (status === undefined) return [];
+  const { conditions } = status;
   // The members themselves report the outdated clients.
   const notices = conditions
     .flatMap((one) => noticeLines({ ...one, outdatedClients: [] }))
@@ -59,7 +64,7 @@ export function reconcilerFindings(
       advice: 'nothing, if that is done or not needed',
     }));
   const open = conditions.flatMap((condition): Finding | [] => {
-    const what = conditionLine(condition);
+    const what = `${conditionLine(condition)} (${asOfText(status, nowMs)})`;
     if (needsAttention(condition))
       return { severity: 'warning', what, advice: 'fix that cause; the reconciler keeps trying' };
     if (!isInProgress(condition)) return [];
