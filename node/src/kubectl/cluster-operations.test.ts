@@ -1,8 +1,10 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { stateFinding } from '../status/finding.ts';
 import { memberNotes } from '../status/member-notes.ts';
 import { endpointOf, seen } from '../status/testing.ts';
 import { makeBackupOf, showStatusOf } from './cluster-operations.ts';
+import { runDoctor } from './doctor.ts';
 import { Kubectl } from './kubectl.ts';
 import { terminal } from './screen.ts';
 
@@ -46,6 +48,38 @@ test('status shows why a member that has lost state waits, and how to continue',
   const screen = { ...terminal, color: false, line: (line = '') => void lines.push(line) };
   await showStatusOf({ name: 'db', kubectl, commandLine: String }, screen);
   expect(lines.join('\n')).toMatch(/! m2 .*waiting for m3.*\n +→ .*binnacle recover/);
+});
+
+test('status shows the pods as they are after the members have responded', async () => {
+  const kubectl = kubectlWith(3, [1, 2, 3]);
+  const before = kubectl.try.bind(kubectl);
+  let hasResponded = false;
+  kubectl.try = async (args) => {
+    const result = await before(args);
+    if (args.includes('doctor')) hasResponded = await setImmediate(true);
+    if (!hasResponded) return result;
+    return { ...result, stdout: result.stdout.replace('"True"', '"False"') };
+  };
+  const lines: string[] = [];
+  const screen = { ...terminal, color: false, line: (line = '') => void lines.push(line) };
+  await showStatusOf({ name: 'db', kubectl, commandLine: String }, screen);
+  expect(lines[0]).toContain('2 of 3 members ready');
+});
+
+test('doctor prints a problem once if the member has found it too', async () => {
+  const message = 'Insufficient cpu';
+  const conditions = [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message }];
+  const items = [{ kind: 'Pod', metadata: { name: 'm3' }, status: { conditions } }];
+  const kubectl = kubectlWith(3, [1, 2], [{ what: `pod/m3: Unschedulable: ${message}` }]);
+  const others = kubectl.try.bind(kubectl);
+  kubectl.try = (args) =>
+    args[1]?.startsWith('pods,')
+      ? Promise.resolve({ code: 0, stdout: JSON.stringify({ items }), stderr: '' })
+      : others(args);
+  const lines: string[] = [];
+  const screen = { ...terminal, line: (line = '') => void lines.push(line) };
+  await runDoctor({ name: 'db', kubectl, commandLine: String }, ['-w', 'json'], screen);
+  expect(lines.join('\n').match(/Unschedulable/g)).toHaveLength(1);
 });
 
 test('--secondary uses the pod of its own CronJob, and never that of the first', async () => {

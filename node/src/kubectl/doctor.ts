@@ -1,5 +1,6 @@
 // `kubectl binnacle doctor`: runs `binnacle doctor` in a member pod and adds the problems that are
 // visible only through the API server.
+import { podFinding } from '../status/member-pods.ts';
 import { NO_PROBLEMS, findingLines } from '../status/report.ts';
 import { gatherArchiveState } from './archive-state.ts';
 import type { Target } from './cluster-operations.ts';
@@ -22,9 +23,7 @@ export async function runDoctor(
     reachablePod(kubectl, name),
     kubernetesProblems(kubectl, name),
   ]);
-  const findings = problems.map(({ object, reason, detail, fix }): Finding => {
-    return { severity: 'warning', what: `${object}: ${reason}: ${detail}`, advice: fix };
-  });
+  const findings = problems.map(podFinding);
   // Members report the lag themselves, but do not know that an archiver should exist.
   if ((await gatherArchiveState(kubectl, name, pod))?.isStarted === false)
     findings.push({
@@ -57,10 +56,17 @@ export async function runDoctor(
   return 1;
 }
 
-/** Appends findings to the output of `binnacle doctor`, in the same format. */
+/**
+ * Appends findings to the output of `binnacle doctor`, in the same format. It may have found the
+ * same problems of member pods.
+ */
 function withFindings(report: string, findings: readonly Finding[]): string {
-  if (report.startsWith('['))
-    return JSON.stringify([...(JSON.parse(report) as Finding[]), ...findings], undefined, 2);
+  if (report.startsWith('[')) {
+    const own = JSON.parse(report) as Finding[];
+    const added = findings.filter(({ what }) => own.every((one) => one.what !== what));
+    return JSON.stringify([...own, ...added], undefined, 2);
+  }
   const own = report.replace(NO_PROBLEMS, '').trimEnd();
-  return [own, ...findings.flatMap(findingLines)].join('\n').trimStart();
+  const added = findings.filter(({ what }) => !own.includes(what));
+  return [own, ...added.flatMap(findingLines)].join('\n').trimStart();
 }

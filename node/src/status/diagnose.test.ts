@@ -27,7 +27,7 @@ test('an unreachable member gives a warning with the remaining fault tolerance',
 });
 
 test('quorum loss is critical, names the unreachable members, and suggests recovery last', () => {
-  const endpoints = [endpointOf(1), silent(2), silent(3)];
+  const endpoints = [endpointOf(1, { status: statusOf(1, { leader: 0n }) }), silent(2), silent(3)];
   const [finding] = diagnose(seen({ endpoints, hasQuorum: false }));
   expect(finding?.severity).toBe('critical');
   expect(finding?.what).toMatch(

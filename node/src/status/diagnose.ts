@@ -8,13 +8,14 @@ import { clockFindings } from './clocks.ts';
 import { dataCheckFindings } from './data-check.ts';
 import { handshakeFindings } from './handshakes.ts';
 import { linkFindings } from './links.ts';
+import { podFindings } from './member-pods.ts';
 import { MAX_UNAPPLIED_ENTRIES, stateFindings } from './member-states.ts';
 import { nameOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
 import { hasCertificateError, peerCertificateFindings } from './peer-certificates.ts';
 import { quorumFindings } from './quorum.ts';
 import { isReachable, loginFindings, responds } from './rejections.ts';
-import { bestView } from './views.ts';
+import { bestView, quorumServes } from './views.ts';
 import type { Finding } from './finding.ts';
 import type { Severity } from './states.ts';
 
@@ -34,6 +35,7 @@ export function diagnose(seen: Observation): Finding[] {
   const findings = [
     // First, because the states and the loss of quorum that it causes are only symptoms.
     ...peerCertificateFindings(seen),
+    ...podFindings(seen),
     ...stateFindings(seen),
     ...loginFindings(seen.endpoints),
     ...handshakes,
@@ -69,15 +71,24 @@ function unchecked({ alarmsError, endpoints, members }: Observation): Finding[] 
   return findings;
 }
 
-function allUnreachable({ endpoints }: Observation): Finding {
-  const reasons = endpoints.map(({ endpoint, error }) => `${endpoint}: ${error ?? 'no response'}`);
+/** Only doctor's own queries have failed, which is no evidence that data is lost. */
+function allUnreachable(seen: Observation): Finding {
+  const reasons = seen.endpoints.map(
+    ({ endpoint, error }) => `${endpoint}: ${error ?? 'no response'}`,
+  );
+  if (quorumServes(seen))
+    return {
+      severity: 'warning',
+      what: `the cluster reports that it commits writes, but no member returned its status. ${reasons.join('; ')}`,
+      advice: 'check the load on the members and on this machine, and run `binnacle doctor` again',
+    };
   const isTls = reasons.some((reason) => /certificate|tls|ssl|wrong version number/i.test(reason));
   return {
     severity: 'critical',
-    what: `no member is reachable. ${reasons.join('; ')}`,
+    what: `no member is reachable from here, so the state of the cluster is unknown. ${reasons.join('; ')}`,
     advice: isTls
       ? 'use certificates that the cluster trusts (--cacert, --cert, --key) and the correct scheme in --endpoints'
-      : 'check that the members are running and that --endpoints lists their client URLs. A member that has exited logs the reason; if their disks are lost, use `binnacle recover` or `binnacle restore`',
+      : 'check that the members are running and that --endpoints lists their client URLs. They may still serve other clients, so run `binnacle doctor` again, also on another machine. A member that has exited logs the reason; see docs/tasks/troubleshooting.md',
   };
 }
 

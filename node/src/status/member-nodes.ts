@@ -1,4 +1,5 @@
-// In a member's pod, doctor also checks which Kubernetes nodes and zones the members run in.
+// In a member's pod, doctor also checks which Kubernetes nodes and zones the members run in,
+// and whether their pods run at all.
 import type { Member } from '../client/index.ts';
 import {
   ENDPOINT_SLICES,
@@ -9,11 +10,12 @@ import {
   memberSlices,
   zonesOf,
 } from '../kubernetes/index.ts';
+import { memberPodProblem } from './member-pods.ts';
 import type { Observation } from './observation.ts';
 
 const API_TIMEOUT_MS = 3_000;
 
-type Placement = Pick<Observation, 'nodes' | 'leaderZones' | 'namespace'>;
+type Placement = Pick<Observation, 'nodes' | 'podProblems' | 'leaderZones' | 'namespace'>;
 
 /**
  * Empty outside a pod, for a cluster other than the pod's, or if the API server does not respond.
@@ -44,14 +46,22 @@ async function readPlacement(
     .catch(() => undefined);
   const zones = zonesOf(slices ?? []);
   const listed = slices?.flatMap(({ endpoints }) => endpoints ?? []);
-  const nodes = await Promise.all(
-    voters.map(async ({ name }) => {
-      const pod = await api.find(PODS, { namespace, name });
-      const isStarting = listed?.every(({ targetRef }) => targetRef?.name !== name) ?? false;
-      return { name, node: pod?.spec?.nodeName ?? '', zone: zones.get(name) ?? '', isStarting };
-    }),
+  const pods = await Promise.all(
+    voters.map(async ({ name }) => ({ name, pod: await api.find(PODS, { namespace, name }) })),
   );
-  if (slices === undefined) return { nodes };
+  const nodes = pods.map(({ name, pod }) => {
+    const isStarting = listed?.every(({ targetRef }) => targetRef?.name !== name) ?? false;
+    return { name, node: pod?.spec?.nodeName ?? '', zone: zones.get(name) ?? '', isStarting };
+  });
+  const podProblems = pods.flatMap(
+    ({ name, pod }) => memberPodProblem(name, pod, `kubectl -n ${namespace}`) ?? [],
+  );
+  if (slices === undefined) return { nodes, podProblems };
   const set = await api.find(STATEFUL_SETS, { namespace, name: cluster }).catch(() => undefined);
-  return { nodes, namespace, leaderZones: set === undefined ? [] : leaderZonesOf(set) };
+  return {
+    nodes,
+    podProblems,
+    namespace,
+    leaderZones: set === undefined ? [] : leaderZonesOf(set),
+  };
 }

@@ -1,5 +1,5 @@
 // The state that `binnacle doctor` collects. It is plain data, so diagnosis needs no cluster.
-import type { PlacedMember } from '../kubernetes/index.ts';
+import type { PlacedMember, PodProblem } from '../kubernetes/index.ts';
 import type { Alarm, ArchiveStatus, HashResult, Member, StatusResult } from '../client/index.ts';
 import type { StateReport } from '../wire/member-states.ts';
 import type {
@@ -97,6 +97,8 @@ export interface NodeObservation {
 export interface Observation {
   /** Where the voting members run. Only known inside a member's pod. */
   readonly nodes?: readonly PlacedMember[];
+  /** Why the pods of voting members are not running. Only known inside a member's pod. */
+  readonly podProblems?: readonly PodProblem[];
   /** The configured `placement.leaderZones`. */
   readonly leaderZones?: readonly string[];
   /** Known whenever `leaderZones` is. */

@@ -1,16 +1,19 @@
 // Whether the cluster can commit, and with how much margin. Only this file advises a recovery from
-// the loss of quorum, and never while a quorum serves.
+// the loss of quorum, never while a quorum serves, and never only because doctor's queries fail.
 import { formatId } from '../base/index.ts';
 import type { Finding } from './finding.ts';
+import { podProblemOf } from './member-pods.ts';
 import { stopOf } from './member-states.ts';
 import { nameOf } from './names.ts';
 import type { Observation } from './observation.ts';
 import { responds } from './rejections.ts';
-import { bestView, quorumServes, votersOf, type Voter } from './views.ts';
+import { bestView, quorumServes, reportsNoQuorum, votersOf, type Voter } from './views.ts';
 
 const SEE_MEMBERS = 'follow the advice for the individual members';
 const NO_LOGIN = 'so it serves only serializable reads and accepts no login';
 const START_OTHERS = 'start the other members, and check that the peer port is open between them';
+const CHECK_AGAIN =
+  'check the network and the load of this machine, and run `binnacle doctor` again, also on another machine';
 
 export function quorumFindings(seen: Observation): Finding[] {
   const findings = voterFindings(seen);
@@ -21,7 +24,9 @@ export function quorumFindings(seen: Observation): Finding[] {
   const isAdvised = findings.some(({ advice }) => advice.includes('`binnacle recover`'));
   if (waiting.length === 0 || quorumServes(seen) || isAdvised) return findings;
   const what = 'no quorum was found, and a member without data cannot start until there is one';
-  const advice = `wait if the members are loading their data. ${recovery('the disks of most members are')}`;
+  const isEvident = reportsNoQuorum(seen) || seen.endpoints.every(responds);
+  const next = isEvident ? recovery('the disks of most members are') : `Otherwise, ${CHECK_AGAIN}`;
+  const advice = `wait if the members are loading their data. ${next}`;
   return [...findings, { severity: 'warning', what, advice }];
 }
 
@@ -55,8 +60,20 @@ function voterFindings(seen: Observation): Finding[] {
 
 function quorumLost(seen: Observation, voters: readonly Voter[], needed: number): Finding {
   const down = having(voters, 'unreachable');
+  const count = `${voters.length - down.length} of ${voters.length} voting members are reachable, but ${needed} are required. Unreachable: ${namesOf(down)}`;
+  const unexplained = withoutReason(seen, down);
+  if (!reportsNoQuorum(seen) && unexplained.length > 0)
+    return {
+      severity: 'warning',
+      what: `a quorum could not be confirmed from here, but no member reports its loss: ${count}`,
+      advice: adviceFor(
+        seen,
+        down,
+        `check that ${areText(unexplained, 'running')}; ${CHECK_AGAIN}`,
+      ),
+    };
   const [its, those] =
-    down.length === 1 ? ['its disk', 'that disk is'] : ['their disks', 'those disks are'];
+    unexplained.length === 1 ? ['its disk', 'that disk is'] : ['their disks', 'those disks are'];
   if (seen.members.length === 0) {
     // Without a login there is no member list, so doctor has tried only the given endpoints.
     const wereTried = seen.endpoints.filter((one) => !responds(one)).length >= down.length;
@@ -70,12 +87,16 @@ function quorumLost(seen: Observation, voters: readonly Voter[], needed: number)
         : `run \`binnacle doctor\` with the --endpoints of all members. If they are down, ${START_OTHERS}; see docs/alerts/no-leader.md`,
     };
   }
+  const restart = `restart ${namesOf(unexplained)} with ${its}, which loses no data. ${recovery(those)}`;
+  // A pod whose local volume was on a lost node never runs again.
+  const lostVolumes =
+    unexplained.length === 0 && withPodProblem(seen, down).length > 0
+      ? '. If their volumes are permanently lost, see docs/tasks/disaster-recovery.md'
+      : '';
   return {
     severity: 'critical',
-    what: `quorum is lost: ${voters.length - down.length} of ${voters.length} voting members are reachable, but ${needed} are required. Unreachable: ${namesOf(down)}`,
-    advice: haveReasons(seen, down)
-      ? SEE_MEMBERS
-      : `restart ${namesOf(down)} with ${its}, which loses no data. ${recovery(those)}`,
+    what: `quorum is lost: ${count}`,
+    advice: adviceFor(seen, down, restart) + lostVolumes,
   };
 }
 
@@ -121,17 +142,16 @@ function marginFindings(seen: Observation, voters: readonly Voter[], spare: numb
     spare === 0
       ? 'one more failure will make the cluster unavailable'
       : `the cluster can tolerate ${spare} more ${spare === 1 ? 'failure' : 'failures'}`;
+  // Without the leader's view, a member that is unreachable from here may be working.
+  const restart =
+    bestView(seen)?.canCommit === true
+      ? 'restart the member; if its disk is lost, remove it and add it again with an empty disk (automatic on Kubernetes)'
+      : 'check that the member is running and reachable from this machine; see docs/tasks/member-failures.md';
   const advice =
     down.length === 0
       ? 'check the disk and the peer links of each such member; see docs/tasks/member-failures.md'
-      : 'restart the member; if its disk is lost, remove it and add it again with an empty disk (automatic on Kubernetes)';
-  return [
-    {
-      severity: 'warning',
-      what: `${faults}; ${margin}`,
-      advice: down.length > 0 && haveReasons(seen, down) ? SEE_MEMBERS : advice,
-    },
-  ];
+      : adviceFor(seen, down, restart);
+  return [{ severity: 'warning', what: `${faults}; ${margin}`, advice }];
 }
 
 function hiddenFindings(seen: Observation, voters: readonly Voter[]): Finding[] {
@@ -170,12 +190,24 @@ function unreachableEndpoints({ endpoints }: Observation): Finding[] {
     }));
 }
 
-/** A restart does not help a member that has exited with a reason. */
-function haveReasons(seen: Observation, down: readonly Voter[]): boolean {
-  return down.every(({ memberId }) => {
+/** A restart does not help a member that has exited with a reason, or whose pod does not run. */
+function withoutReason(seen: Observation, down: readonly Voter[]): Voter[] {
+  return down.filter(({ memberId, name }) => {
     const member = seen.members.find(({ id }) => formatId(id) === memberId);
-    return member !== undefined && stopOf(member, seen) !== undefined;
+    return (podProblemOf(name, seen) ?? (member && stopOf(member, seen))) === undefined;
   });
+}
+
+const withPodProblem = (seen: Observation, down: readonly Voter[]): Voter[] =>
+  down.filter(({ name }) => podProblemOf(name, seen) !== undefined);
+
+/** @param otherwise the advice for members that are down for no known reason */
+function adviceFor(seen: Observation, down: readonly Voter[], otherwise: string): string {
+  const pods = withPodProblem(seen, down);
+  const isExplained = withoutReason(seen, down).length === 0;
+  if (pods.length === 0) return isExplained ? SEE_MEMBERS : otherwise;
+  const cause = `Kubernetes is not running ${namesOf(pods)}: follow the advice for ${pods.length === 1 ? 'its pod' : 'their pods'}`;
+  return isExplained ? cause : `${cause}. For the rest, ${otherwise}`;
 }
 
 function faultsOf(voters: readonly Voter[]): string {

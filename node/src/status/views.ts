@@ -21,6 +21,17 @@ export interface Voter {
 export const quorumServes = ({ hasQuorum, endpoints }: Observation): boolean =>
   hasQuorum || endpoints.some(({ report }) => report?.progress?.canCommit === true);
 
+const WITHOUT_QUORUM = ['waiting-for-quorum', 'stale-disk-check', 'stale-disk', 'missing-entries'];
+
+/** A failed query of doctor does not count: doctor itself may be slow or cut off. */
+export const reportsNoQuorum = ({ endpoints }: Observation): boolean =>
+  endpoints.some(
+    ({ status, progress, report }) =>
+      (status ?? progress)?.leader === 0n ||
+      report?.progress?.canCommit === false ||
+      report?.states.some(({ code }) => WITHOUT_QUORUM.includes(code)),
+  );
+
 /** Only the leader sees every member's acknowledgements, and it tells its followers. */
 export function bestView({ endpoints }: Observation): ProgressReport | undefined {
   const rank = ({ report, isConfirmed }: EndpointObservation): number =>

@@ -18,7 +18,7 @@ test('two of three disks are lost, and a replacement never starts', async () => 
   }
   await operator.reads('has no leader', 'permanently lost, run `binnacle recover`');
   await m1.stop();
-  await operator.reads('no member is reachable', '`binnacle recover`');
+  await operator.reads('no member is reachable', 'check that the members are running');
   const { stderr } = await operator.try(['recover', m1.dataDir]);
   await operator.run('recover', m1.dataDir, `--yes=${/add --yes (\w+)/.exec(stderr)?.[1]}`);
   m1.start();
