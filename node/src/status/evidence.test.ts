@@ -71,6 +71,15 @@ const problemsOf = (pod: Workload | undefined) =>
 
 test.each<[string, Workload | undefined]>([
   ['Unschedulable: Insufficient cpu', unschedulable],
+  [
+    'NotScheduled: the scheduler other',
+    {
+      ...pending({}),
+      metadata: { name: 'm3', creationTimestamp: '2020-01-01T00:00:00Z' },
+      spec: { schedulerName: 'other' },
+    },
+  ],
+  ['Pending: the pod is not scheduled yet', pending({})],
   ['ErrImagePull: x:1', waiting('ImagePullBackOff')],
   ['Pending: its containers have not started', waiting('ContainerCreating')],
   ['NotFound: the pod has not been created', undefined],
