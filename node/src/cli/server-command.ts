@@ -17,6 +17,7 @@ import { raiseAtExit } from '../platform/process/signals.ts';
 import { PodMember } from '../pod/index.ts';
 import {
   buildConfig,
+  checkConfig,
   collectFlags,
   ConfigError,
   dataPaths,
@@ -60,7 +61,7 @@ export async function runServer(argv: readonly string[], hooks: ServerHooks = {}
   const replaced: string[] = [];
   let emptyFile: string | undefined;
   const former: Parameters<OnFormerFlag>[] = [];
-  const config = readConfig({
+  const read = readConfig({
     argv,
     environment,
     onIgnoredKey: (key) => ignored.push(key),
@@ -68,7 +69,8 @@ export async function runServer(argv: readonly string[], hooks: ServerHooks = {}
     onIgnoredFlag: (flag) => replaced.push(flag),
     onFormerFlag: (...found) => former.push(found),
   });
-  if (config === undefined) return;
+  if (read === undefined) return;
+  const { config, isCheck } = read;
   const logger = openLog(config);
   if (emptyFile !== undefined) warnOfEmptyFile(logger, emptyFile);
   if (ignored.length > 0)
@@ -87,6 +89,7 @@ export async function runServer(argv: readonly string[], hooks: ServerHooks = {}
   }
   for (const name of unknownVariables(environment))
     logger.warn('ignoring an unknown environment variable', { 'environment-variable': name });
+  if (isCheck) return exitAfterCheck(config, logger);
   tuneHeapGrowth();
   collectYoungBuffers();
   void trimMemoryWhenIdle();
@@ -97,6 +100,17 @@ export async function runServer(argv: readonly string[], hooks: ServerHooks = {}
   } catch (error) {
     lifecycle.failToStart(error);
   }
+}
+
+async function exitAfterCheck(config: ServerConfig, logger: RootLogger): Promise<never> {
+  try {
+    await checkConfig(config, logger);
+  } catch (error) {
+    process.stderr.write(`binnacle: ${printableLines(messageOf(error))}\n`);
+    process.exit(EXIT_FAILURE);
+  }
+  process.stdout.write('the configuration is valid\n');
+  process.exit(0);
 }
 
 /** Not an error, because etcd also starts. */
@@ -159,9 +173,12 @@ async function startIn(
 }
 
 /** Returns undefined after printing the help or the version. */
-function readConfig(source: FlagSource): ServerConfig | undefined {
+function readConfig(source: FlagSource): { config: ServerConfig; isCheck: boolean } | undefined {
   try {
     const values = collectFlags(source);
+    const isCheck = values.get('check-config') === 'true';
+    if (isCheck && (values.has('help') || values.get('version') === 'true'))
+      throw new ConfigError('a member does not start with --help or --version; remove that flag');
     if (values.has('help')) {
       process.stdout.write(serverHelp());
       return undefined;
@@ -173,7 +190,7 @@ function readConfig(source: FlagSource): ServerConfig | undefined {
     const defaults = (startedAs() === 'etcd' ? ON_AS_ETCD : []).map(
       (flag) => [flag, 'true'] as const,
     );
-    return buildConfig(new Map([...defaults, ...values]));
+    return { config: buildConfig(new Map([...defaults, ...values])), isCheck };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     process.stderr.write(`binnacle: ${printableLines(error.message)}\n`);

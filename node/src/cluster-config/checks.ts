@@ -20,6 +20,7 @@ export const OWN_FLAGS: ReadonlySet<string> = new Set([
   'data-dir',
   'wal-dir',
   'force-new-cluster',
+  'check-config',
   'config-file',
   'quota-backend-bytes',
   'auto-compaction-mode',

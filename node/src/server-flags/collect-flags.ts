@@ -16,6 +16,9 @@ const FORMS = [
   ...FORMER_FLAGS,
 ];
 
+/** These replace the start of a member, which an inherited variable must not do. */
+const REQUESTS = ['version', 'check-config'];
+
 export interface FlagSource extends FileListeners {
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -36,7 +39,7 @@ function givenFlags(source: FlagSource): FlagValues {
   const values = new Map<string, string>();
   for (const { name } of FORMS) {
     const value = source.environment[environmentName(name)];
-    if (value !== undefined && value !== '' && name !== 'version') values.set(name, value);
+    if (value !== undefined && value !== '' && !REQUESTS.includes(name)) values.set(name, value);
   }
   for (const [name, value] of fromArgv) values.set(name, value);
   const configFile = values.get('config-file') ?? '';

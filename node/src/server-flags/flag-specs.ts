@@ -374,6 +374,12 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       "Path to a YAML configuration file. If set, etcd's other flags and variables are ignored and logged. Those that only Binnacle has override the file.",
     ],
     [
+      'check-config',
+      'bool',
+      'false',
+      'Check the flags, certificates, token keys and audit policy, and exit instead of starting a member.',
+    ],
+    [
       'version',
       'bool',
       'false',

@@ -6,6 +6,7 @@ const OWN_GROUPS = ['Audit log', 'Kubernetes'];
 
 export const OWN_FLAGS: ReadonlySet<string> = new Set([
   ...FLAG_SPECS.filter(({ group }) => OWN_GROUPS.includes(group)).map(({ name }) => name),
+  'check-config',
   'data-check',
   'data-check-interval',
   'enforce-limits',

@@ -61,6 +61,7 @@ export {
 } from './restore/siblings.ts';
 export { Replay, type ReplayLimit } from './restore/replay.ts';
 export { writeRestoredMember } from './restore/restored-member.ts';
+export { checkConfig } from './check-config.ts';
 export { startMember, type RunningMember } from './start-member.ts';
 export type { ProcessExitHooks, StartExtras } from './start-args.ts';
 export { openCertificates, peerTlsOf, type Certificates } from '../tls/index.ts';
