@@ -91,8 +91,8 @@ const MEMBERS = {
 };
 
 /**
- * The provider can take a StatefulSet's status from before an update for its result. The leader
- * scales the gate to zero only when the rollout has finished.
+ * The provider can take a StatefulSet's status from before an update for its result. The
+ * reconciler scales the gate to zero only when the rollout has finished.
  */
 const GATE_OPEN = { 'pulumi.com/waitFor': 'jsonpath={.spec.replicas}=0' };
 const GATE = { customTimeouts: { create: '40m', update: '40m' }, ...DELETE_FIRST, ...TEMPORARY };

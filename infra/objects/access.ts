@@ -1,6 +1,7 @@
 // RBAC for members, the reconciler and the backup job. Each gets only the verbs it uses,
 // restricted by resource name where Kubernetes allows it.
 import { issuedSecretName, reissuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
+import { trialPodName } from '../../node/src/kubernetes/rollout-fields.ts';
 import { SPARE_ORDINAL, claimOfPod } from '../../node/src/kubernetes/volume-marks.ts';
 import { clientEntries, hasClients } from '../../node/src/cluster-config/clients.ts';
 import { managesCa } from '../../node/src/cluster-config/tls.ts';
@@ -33,16 +34,16 @@ const EVENTS = rule('', 'events', ['create', 'patch']);
 const ordinals = Array.from({ length: SPARE_ORDINAL + 1 }, (_, ordinal) => ordinal);
 
 /**
- * Members drive rollouts, look up their peers' addresses and zones, check whether their volume is
- * being replaced, and maintain the cluster state ConfigMap.
+ * Members look up their peers' addresses and zones, check whether their volume is being replaced,
+ * and maintain the cluster state ConfigMap. They must not be able to change a pod template, which
+ * would give them every Secret of the namespace.
  */
 function memberRules(setup: ClusterSetup): PolicyRule[] {
   const { statefulSet, record, status } = namesOf(setup);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
   return [
-    rule('apps', 'statefulsets', ['get', 'patch'], [statefulSet]),
-    rule('apps', 'deployments', ['get', 'patch'], [rolloutGateName(setup)]),
-    rule('', 'pods', ['get', 'delete'], pods),
+    rule('apps', 'statefulsets', ['get'], [statefulSet]),
+    rule('', 'pods', ['get'], pods),
     rule('', 'persistentvolumeclaims', ['get'], pods.map(claimOfPod)),
     rule('discovery.k8s.io', 'endpointslices', ['list']),
     rule('', 'configmaps', ['create']),
@@ -54,22 +55,23 @@ function memberRules(setup: ClusterSetup): PolicyRule[] {
 
 /**
  * The reconciler reads the configuration, issues certificates, writes the TLS policy, triggers
- * mount refreshes, and expands and replaces volumes.
+ * mount refreshes, updates pods, and expands and replaces volumes.
  */
 function reconcileRules(setup: ClusterSetup): PolicyRule[] {
   const { statefulSet, headless, config, record, policy, status, backupStatus, reconciler } =
     namesOf(setup);
   const { ca, serverTls, peerTls, clientTls, backup, secondary } = namesOf(setup);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
+  const withTrial = [...pods, trialPodName(statefulSet)];
   const builtInCa = setup.config.tls.issuer === 'self' ? [ca] : [];
   return [
     rule('apps', 'statefulsets', ['get', 'watch', 'patch'], [statefulSet]),
-    rule('apps', 'deployments', ['get', 'patch'], [rolloutGateName(setup)]),
+    rule('apps', 'deployments', ['get', 'watch', 'patch'], [rolloutGateName(setup)]),
     rule('coordination.k8s.io', 'leases', ['create']),
     rule('coordination.k8s.io', 'leases', ['get', 'update'], [reconciler]),
-    rule('', 'pods', ['get', 'patch', 'delete'], pods),
+    rule('', 'pods', ['get', 'patch', 'delete'], withTrial),
     // `create` is restricted by name too, because the reconciler uses server-side apply.
-    rule('', 'pods', ['create'], pods),
+    rule('', 'pods', ['create'], withTrial),
     rule('', 'services', ['get'], [headless]),
     ...(setup.config.backup.enabled
       ? [rule('batch', 'cronjobs', ['get'], [backup, secondary])]
@@ -84,7 +86,7 @@ function reconcileRules(setup: ClusterSetup): PolicyRule[] {
     rule('', 'configmaps', ['create']),
     rule('', 'configmaps', ['get', 'watch'], [config, record, backupStatus]),
     rule('', 'configmaps', ['get', 'watch', 'update'], [policy, `${policy}-copy`, status]),
-    // Only its Events say why a claim gets no volume.
+    // Only its Events say why a claim gets no volume, or why a pod cannot mount one.
     rule('', 'events', ['create', 'patch', 'list']),
   ];
 }

@@ -35,9 +35,8 @@ export function reconcilerDeployment(setup: ClusterSetup): Manifest<'Deployment'
     metadata: metadataOf(setup, namesOf(setup).reconciler, 'reconciler'),
     spec: {
       replicas: 1,
-      // A second pod may not fit a ResourceQuota, and Recreate would wait for a pod on a failed
-      // node.
-      strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
+      // A template that cannot run must not take away the working pod.
+      strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
       selector: { matchLabels: selectorOf(setup, 'reconciler') },
       template: podTemplate(setup, 'reconciler', pod),
     },

@@ -1,7 +1,11 @@
 // The members' StatefulSet. The pod template does not depend on the member count, TLS mode, CA or
 // backups, so those can change without a restart.
 import { COMMON_METADATA, OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
-import { HELD_PARTITION, ROLLOUT_GATE } from '../../node/src/kubernetes/rollout-fields.ts';
+import {
+  HELD_PARTITION,
+  ROLLOUT_GATE,
+  TRIAL_RESOURCES,
+} from '../../node/src/kubernetes/rollout-fields.ts';
 import { LEADER_ZONES } from '../../node/src/kubernetes/leader-zones.ts';
 import { STORAGE_GENERATION } from '../../node/src/kubernetes/volume-marks.ts';
 import { auditFlags, compactionFlags, quotaBytes } from '../../node/src/cluster-config/index.ts';
@@ -55,6 +59,7 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
       ...(common && { [COMMON_METADATA]: canonicalJson(common) }),
       ...reloaderExclusions(setup),
       [ROLLOUT_GATE]: rolloutGateName(setup),
+      [TRIAL_RESOURCES]: canonicalJson(resourcesOf(config.reconcile.resources).resources ?? {}),
       ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
       ...(leaderZones.length > 0 && { [LEADER_ZONES]: leaderZones.join() }),
     }),
@@ -63,8 +68,8 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
       serviceName: names.headless,
       podManagementPolicy: 'Parallel',
       minReadySeconds: 2,
-      // This partition stops the controller from replacing pods. The leader lowers it one pod at a
-      // time (node/src/pod/rollout).
+      // This partition stops the controller from replacing pods. The reconciler replaces them
+      // (node/src/reconcile/rollout).
       updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: HELD_PARTITION } },
       persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
       selector: { matchLabels: selectorOf(setup, 'member') },

@@ -66,7 +66,7 @@ export async function progressReporter({
       if (!isDone) await show(step || (shown && membersLine(state)), resource);
       if (step === '' && jobs.length === 0) continue;
       const events = await readable<WorkloadEvent>(kubectl, ['events']);
-      const problems = podProblems(workloads, events, kubectl.command);
+      const problems = podProblems(workloads, events, kubectl.command, Date.now());
       const fatalTo = (job: Workload) =>
         problems.find((each) => concerns(each, job) && isPermanent(each, events));
       const stuck = jobs.find(fatalTo);

@@ -1,5 +1,4 @@
 // Every scenario, by the cluster that it needs.
-import { admission } from './kubernetes/admission.ts';
 import { certificates, installation } from './kubernetes/certificates.ts';
 import { bitnami, snapshotImport } from './kubernetes/migration.ts';
 import { providedCertificates } from './kubernetes/provided-certificates.ts';
@@ -30,7 +29,6 @@ export const LOCAL = [
 
 export const KUBERNETES = [
   salvage,
-  admission,
   installation,
   mistakes,
   lostVolumes,

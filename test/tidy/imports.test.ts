@@ -48,7 +48,7 @@ const MODULES: Record<string, readonly string[]> = {
     'policy',
     'integrity',
   ],
-  pod: [...SERVER, 'server', 'kubernetes'],
+  pod: [...SERVER, 'server', 'kubernetes', 'reconcile'],
   client: ['base', 'wire', 'platform'],
   'cluster-access': ['base', 'platform', 'server-flags', 'client', 'kubernetes'],
   testing: ['base', 'api', 'rpc', 'platform', 'server', 'client'],

@@ -72,6 +72,8 @@ again. A release without Jobs has one gate, so that nothing needs pruning.
 configmaps.exclude.reloader.stakater.com/reload: {{ join "," $maps }}
 secrets.exclude.reloader.stakater.com/reload: {{ join "," $secrets }},{{ $name }}-login
 binnacle.dev/rollout-gate: {{ include "binnacle.rolloutGate" . | quote }}
+{{- $trial := include "binnacle.resources" .Values.reconcile.resources | fromYaml }}
+binnacle.dev/trial-resources: {{ $trial.resources | default dict | toRawJson | toJson }}
 {{- with include "binnacle.commonMetadata" . }}
 binnacle.dev/common-metadata: {{ toJson . }}
 {{- end }}

@@ -22,10 +22,8 @@ Kubernetes allows it.
 {{- $pods = append $pods (printf "%s-%d" $name .) }}
 {{- $claims = append $claims (printf "data-%s-%d" $name .) }}
 {{- end -}}
-{{ include "binnacle.rule" (list "apps" "statefulsets" "get patch" $name) }}
-{{- $gate := include "binnacle.rolloutGate" . }}
-{{ include "binnacle.rule" (list "apps" "deployments" "get patch" $gate) }}
-{{ include "binnacle.rule" (concat (list "" "pods" "get delete") $pods) }}
+{{ include "binnacle.rule" (list "apps" "statefulsets" "get" $name) }}
+{{ include "binnacle.rule" (concat (list "" "pods" "get") $pods) }}
 {{ include "binnacle.rule" (concat (list "" "persistentvolumeclaims" "get") $claims) }}
 {{ include "binnacle.rule" (list "discovery.k8s.io" "endpointslices" "list") }}
 {{ include "binnacle.rule" (list "" "configmaps" "create") }}
@@ -45,10 +43,11 @@ Kubernetes allows it.
 {{- range until 10 }}
 {{- $pods = append $pods (printf "%s-%d" $name .) }}
 {{- $claims = append $claims (printf "data-%s-%d" $name .) }}
-{{- end -}}
+{{- end }}
+{{- $pods = append $pods (printf "%s-trial" $name) -}}
 {{ include "binnacle.rule" (list "apps" "statefulsets" "get watch patch" $name) }}
 {{- $gate := include "binnacle.rolloutGate" . }}
-{{ include "binnacle.rule" (list "apps" "deployments" "get patch" $gate) }}
+{{ include "binnacle.rule" (list "apps" "deployments" "get watch patch" $gate) }}
 {{ include "binnacle.rule" (list "coordination.k8s.io" "leases" "create") }}
 {{- $lease := printf "%s-reconciler" $name }}
 {{ include "binnacle.rule" (list "coordination.k8s.io" "leases" "get update" $lease) }}

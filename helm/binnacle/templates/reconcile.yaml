@@ -28,12 +28,12 @@ spec:
   {{- if not $hasJobs }}
   progressDeadlineSeconds: 2400
   {{- end }}
-  # A second pod may not fit a ResourceQuota, and Recreate would wait for a pod on a failed node.
+  # A template that cannot run must not take away the working pod.
   strategy:
     type: RollingUpdate
     rollingUpdate:
-      maxSurge: 0
-      maxUnavailable: 1
+      maxSurge: 1
+      maxUnavailable: 0
   selector:
     matchLabels:
       {{- $component := dict "app.kubernetes.io/component" "reconciler" }}

@@ -22,7 +22,7 @@ and deleted by the next upgrade.
 {{- $annotations := eq $name $current | ternary dict (dict "binnacle.dev/revision" $revision) }}
 ---
 # Makes Helm, Flux and Argo CD wait for the members' rollout. Its pod is never scheduled, so it is
-# not ready until the leader scales it to zero.
+# not ready until the reconciler scales it to zero.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -10,8 +10,8 @@ spec:
   serviceName: {{ include "binnacle.headless" . | quote }}
   podManagementPolicy: Parallel
   minReadySeconds: 2
-  # This partition stops the controller from replacing pods. The leader lowers it one pod at a time,
-  # while all members are voting.
+  # This partition stops the controller from replacing pods. The reconciler replaces them, one at a
+  # time, while the other members are healthy.
   updateStrategy:
     type: RollingUpdate
     rollingUpdate:

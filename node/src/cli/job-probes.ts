@@ -3,17 +3,19 @@
 import { http } from '../platform/http.ts';
 import { PROBE_ROUTES } from '../wire/probe-routes.ts';
 
-const PATHS = [PROBE_ROUTES.live.path, PROBE_ROUTES.ready.path];
-
 /** Where a release has no Job, deployment tools wait until the reconciler passes this probe. */
 const CONVERGED_PATH = '/probe/converged';
-export const jobProbes = { isConverged: false };
+export const jobProbes = { isReady: true, isConverged: false };
 
 export function serveJobProbes(port: number): void {
   http
     .createServer(({ url = '' }, response) => {
-      const converged = jobProbes.isConverged ? 200 : 503;
-      const status = url === CONVERGED_PATH ? converged : PATHS.includes(url) ? 200 : 404;
+      const passes = new Map([
+        [PROBE_ROUTES.live.path, true],
+        [PROBE_ROUTES.ready.path, jobProbes.isReady],
+        [CONVERGED_PATH, jobProbes.isConverged],
+      ]).get(url);
+      const status = passes === undefined ? 404 : passes ? 200 : 503;
       response.writeHead(status, { Connection: 'close' }).end(status === 200 ? 'ok\n' : '');
     })
     // A command that is started with `kubectl exec` finds the port in use.

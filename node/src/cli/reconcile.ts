@@ -51,6 +51,8 @@ export const RECONCILE = soleCommand({
 });
 
 async function run(flags: Flags): Promise<void> {
+  // The previous reconciler is stopped as soon as this one is ready.
+  jobProbes.isReady = false;
   const kit = await readKitFile(
     process.env['BINNACLE_KIT_FILE'] || DEFAULT_KIT_FILE,
     process.env['POD_NAMESPACE'],
@@ -69,6 +71,7 @@ async function run(flags: Flags): Promise<void> {
       watch,
       signal: stopped.signal,
       onStatus: (status) => (jobProbes.isConverged = isConverged(status)),
+      onConnected: () => (jobProbes.isReady = true),
       gateTimeoutMs: flags.durationMs('gate-timeout'),
       clientGraceMs: flags.durationMs('client-grace'),
       reissue: flags.bool('reissue'),

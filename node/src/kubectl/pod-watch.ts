@@ -14,7 +14,7 @@ export async function findPodProblems(kubectl: Kubectl, selector: string): Promi
     readable<Workload>(kubectl, ['pods,statefulsets,replicasets,jobs', '-l', selector]),
     readable<WorkloadEvent>(kubectl, ['events']),
   ]);
-  return podProblems(workloads, events, kubectl.command);
+  return podProblems(workloads, events, kubectl.command, Date.now());
 }
 
 /** Returns a function that prints only new problems. */

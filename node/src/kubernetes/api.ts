@@ -166,10 +166,17 @@ export class KubernetesApi {
    * Server-side apply. Unlike `create`, the request names the object, so RBAC can restrict it to
    * that name.
    */
-  async apply<T extends KubernetesObject>(of: Resource<T>, object: T): Promise<T> {
+  async apply<T extends KubernetesObject>(
+    of: Resource<T>,
+    object: T,
+    { isDryRun = false } = {},
+  ): Promise<T> {
     const { namespace, name = '' } = object.metadata;
     const where = { namespace: namespaceOf(namespace, of), name };
-    const query = new URLSearchParams({ fieldManager: 'binnacle' });
+    const query = new URLSearchParams({
+      fieldManager: 'binnacle',
+      ...(isDryRun && { dryRun: 'All' }),
+    });
     const contentType = 'application/apply-patch+yaml';
     return this.send<T>('PATCH', of, where, { body: typed(of, object), query, contentType });
   }

@@ -1,5 +1,5 @@
-// Orders scaling, rollouts and volume moves. The leader and the reconciler both follow
-// `nextChange`, so neither waits for the other.
+// Orders rollouts and volume moves. Both tasks of the reconciler follow `nextChange`, so neither
+// waits for the other.
 import { isOutdated, revisionOf } from './member-pods.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from './types.ts';
 import { MOVING, storageGenerationOf } from './volume-marks.ts';
@@ -20,16 +20,14 @@ export interface ClusterObjects {
  * In order of precedence:
  * - `relocate`: the new template may not run where a volume is, so members get it with their new
  *   volume.
- * - `scale`: surplus members leave.
  * - `rollout`: members restart with the new template, which a move may depend on.
  * - `move`: volumes are replaced.
  */
-export type Change = 'relocate' | 'scale' | 'rollout' | 'move' | 'none';
+export type Change = 'relocate' | 'rollout' | 'move' | 'none';
 
-export function nextChange(cluster: ClusterObjects, hasSurplusMembers = false): Change {
+export function nextChange(cluster: ClusterObjects): Change {
   const { set, members } = cluster;
   if (members.some((member) => isMisplaced(member, cluster))) return 'relocate';
-  if (hasSurplusMembers) return 'scale';
   if (members.some(({ pod }) => pod !== undefined && isOutdated(pod, set.status?.updateRevision)))
     return 'rollout';
   return members.some((member) => needsMove(member, cluster)) ? 'move' : 'none';

@@ -71,6 +71,9 @@ export const MEMBERSHIP_EVENTS = {
 };
 
 export const ROLLOUT_EVENTS = {
+  MemberUpdated: normal(
+    'A running member was stopped for a rolling update, because the new template is proven and the other members are healthy.',
+  ),
   OutdatedPodReplaced: normal(
     'A pod that was down and had an outdated template was deleted, so that it is recreated from the newest one.',
   ),

@@ -1,5 +1,5 @@
 // Changing a StatefulSet field takes ownership of it for server-side apply, and Helm 4 then fails
-// with a conflict if the manifest differs. Neither members nor kubectl users intend to block the
+// with a conflict if the manifest differs. Neither the reconciler nor kubectl users intend to block the
 // next deployment, so their ownership entries are removed.
 import type { KubernetesApi, ObjectName } from './api.ts';
 import { STATEFUL_SETS, type Resource } from './resources.ts';
@@ -13,7 +13,7 @@ const MANAGERS = ['binnacle', 'kubectl-set', 'kubectl-edit', 'kubectl-patch', 'k
 /** The patch races with the controller's status updates. */
 const ATTEMPTS = 4;
 
-/** Best-effort: the leader retries at its next check. */
+/** Best-effort: the reconciler retries at its next check. */
 export async function releaseFieldOwnership(
   api: Pick<KubernetesApi, 'find' | 'patch'>,
   name: ObjectName,

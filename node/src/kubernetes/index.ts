@@ -21,7 +21,7 @@ export { parseQuantity } from './quantity.ts';
 export * from './resources.ts';
 export * from './member-pods.ts';
 export * from './reconciler-status.ts';
-export { rollForward } from './roll-forward.ts';
+export * from './rollout-fields.ts';
 export * from './rollout-gate.ts';
 export { releaseFieldOwnership, withoutUserOwnership } from './field-owners.ts';
 export * from './rollout-strategy.ts';

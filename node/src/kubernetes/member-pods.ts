@@ -1,22 +1,10 @@
-// Reads the members' pods and claims, and the state of a pod.
+// Reads a member's claim, and the state of a pod.
 import type { KubernetesApi, ObjectName } from './api.ts';
-import { PERSISTENT_VOLUME_CLAIMS, PODS } from './resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS } from './resources.ts';
 import type { PersistentVolumeClaim, Pod } from './types.ts';
 import { claimOfPod } from './volume-marks.ts';
 
 type Api = Pick<KubernetesApi, 'find'>;
-
-/** Indexed by ordinal, with undefined for missing pods. */
-export function podsOf(
-  api: Api,
-  { namespace, name }: ObjectName,
-  replicas: number,
-): Promise<(Pod | undefined)[]> {
-  const ordinals = Array.from({ length: replicas }, (_, ordinal) => ordinal);
-  return Promise.all(
-    ordinals.map((ordinal) => api.find(PODS, { namespace, name: `${name}-${ordinal}` })),
-  );
-}
 
 /** @throws KubernetesError */
 export const findClaim = (
@@ -24,15 +12,6 @@ export const findClaim = (
   { namespace, name }: ObjectName,
 ): Promise<PersistentVolumeClaim | undefined> =>
   api.find(PERSISTENT_VOLUME_CLAIMS, { namespace, name: claimOfPod(name) });
-
-/** Pairs the result of `podsOf` with the claims. */
-export const withClaims = (api: Api, set: ObjectName, pods: readonly (Pod | undefined)[]) =>
-  Promise.all(
-    pods.map(async (pod, ordinal) => {
-      const place = { namespace: set.namespace, name: `${set.name}-${ordinal}` };
-      return { pod, claim: await findClaim(api, place) };
-    }),
-  );
 
 export const revisionOf = ({ metadata }: Pod): string | undefined =>
   metadata.labels?.['controller-revision-hash'];

@@ -19,7 +19,7 @@ const event = (uid: string, reason: string, second: number, message = ''): Workl
   lastTimestamp: new Date(second * 1000).toISOString(),
 });
 const shown = (workload: Workload, ...events: WorkloadEvent[]): string =>
-  podProblems([workload], events, 'kubectl -n db').flatMap(podProblemLines).join('\n');
+  podProblems([workload], events, 'kubectl -n db', 0).flatMap(podProblemLines).join('\n');
 
 test.each(['ErrImagePull', 'ImagePullBackOff'])('%s names the image and the keys', (reason) => {
   const state = { waiting: { reason, message: 'not\n\u001b[2Jfound' } };

@@ -67,7 +67,7 @@ export function podProblems(
   workloads: readonly Workload[],
   events: readonly WorkloadEvent[],
   kubectl: string,
-  nowMs = Date.now(),
+  nowMs: number,
 ): PodProblem[] {
   return workloads.flatMap((workload) => {
     const { kind = 'Pod', metadata } = workload;

@@ -1,6 +1,6 @@
-// Rollout constants shared by the StatefulSet manifest and the members. The chart repeats them.
+// Rollout constants shared by the StatefulSet manifest and the reconciler. The chart repeats them.
 
-/** Above every ordinal, so the controller replaces no pod until the leader lowers it. */
+/** Above every ordinal, so the StatefulSet controller never stops a pod to update it. */
 export const HELD_PARTITION = 1_000;
 
 /**
@@ -8,3 +8,14 @@ export const HELD_PARTITION = 1_000;
  * completes.
  */
 export const ROLLOUT_GATE = 'binnacle.dev/rollout-gate';
+
+/** A StatefulSet annotation with the resources of the trial pod, as JSON. */
+export const TRIAL_RESOURCES = 'binnacle.dev/trial-resources';
+
+/**
+ * On a pod of etcd: the takeover has found all members healthy, so this one may be replaced first.
+ * Until a Binnacle member runs, the reconciler has no report to rely on.
+ */
+export const REPLACE_FIRST = 'binnacle.dev/replace-first';
+
+export const trialPodName = (cluster: string): string => `${cluster}-trial`;

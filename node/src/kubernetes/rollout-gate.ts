@@ -24,17 +24,25 @@ export function gateOf({ metadata }: StatefulSet): string | undefined {
   return metadata.annotations?.[ROLLOUT_GATE];
 }
 
+/** @throws KubernetesError */
+export async function isGateClosed(
+  api: Pick<KubernetesApi, 'find'>,
+  gate: ObjectName,
+): Promise<boolean> {
+  return ((await api.find(DEPLOYMENTS, gate))?.spec?.replicas ?? 0) > 0;
+}
+
 /**
- * @returns false if the gate does not exist yet
+ * Does nothing if the gate does not exist yet.
  * @throws KubernetesError
  */
 export async function setGate(
   api: Pick<KubernetesApi, 'find' | 'patch'>,
   gate: ObjectName,
   state: 'open' | 'closed',
-): Promise<boolean> {
+): Promise<void> {
   const found = await api.find(DEPLOYMENTS, gate);
-  if (found === undefined) return false;
+  if (found === undefined) return;
   const replicas = state === 'open' ? 0 : 1;
   const gated =
     found.spec?.replicas === replicas
@@ -43,5 +51,4 @@ export async function setGate(
   // The next upgrade scales a closed gate to zero, which server-side apply must not see as a
   // conflict.
   if (state === 'closed') await releaseFieldOwnership(api, gate, gated, DEPLOYMENTS);
-  return true;
 }

@@ -1,92 +1,76 @@
-// The StatefulSet's `spec.updateStrategy`. The manifest holds every rollout, and the leader opens
-// it for one pod at a time, so applying or replacing the manifest can only close it.
+// The StatefulSet's `spec.updateStrategy`, which decides the template of a recreated pod. Neither
+// strategy that Binnacle uses lets the controller stop a pod.
 import type { KubernetesApi, ObjectName } from './api.ts';
-import { isKubernetesError } from './errors.ts';
 import { releaseFieldOwnership } from './field-owners.ts';
 import { STATEFUL_SETS } from './resources.ts';
-import { HELD_PARTITION } from './rollout-fields.ts';
+import { HELD_PARTITION, TRIAL_RESOURCES } from './rollout-fields.ts';
 import type { StatefulSet } from './types.ts';
 
 /**
- * - `hold`: as in the manifest. No pod is replaced, and a deleted pod is recreated from the
- *   previous template.
- * - a number: the partition. The controller replaces outdated pods from the highest ordinal down to
- *   this one.
- * - `replace`: OnDelete. No pod is replaced, and a deleted pod is recreated from the newest
- *   template.
+ * - `hold`: the manifest's partition. A deleted pod is recreated from the previous template.
+ * - `open`: OnDelete, for one replacement. A deleted pod is recreated from the newest template.
  */
-export type Strategy = 'hold' | 'replace' | number;
+export type Strategy = 'hold' | 'open';
+
+/** The user's partition, below which no pod is updated. */
+const USER_PARTITION = 'binnacle.dev/partition';
+/** The revision that the strategy was opened for. Without it, OnDelete is the user's choice. */
+const STEP = 'binnacle.dev/rollout-step';
+/** Version 0.9.0 stores this in `USER_PARTITION` while volumes move. */
+const NOT_A_PARTITION = 1_001;
+
+/** Whether the manifest is that of 0.9.0, whose reconciler leaves rollouts to the leader. */
+export const isRolledByMembers = ({ metadata }: StatefulSet): boolean =>
+  metadata.annotations?.[TRIAL_RESOURCES] === undefined;
 
 /**
- * The user's partition, below which no pod is updated. Its presence also marks an OnDelete as set
- * by the members.
+ * `manual` means that the user replaces pods. `other` must be reset: it is a partition that the
+ * user has set, or a step that a deployment or a newer template has overtaken.
  */
-const USER_PARTITION = 'binnacle.dev/partition';
-/** The partition that a member set. Any other value was set by the user. */
-const STEP = 'binnacle.dev/rollout-step';
-
-const FROZEN_PARTITION = 1_001;
-
-/** `manual` means that the user chose OnDelete and replaces pods by hand. */
-export function strategyOf({ metadata, spec }: StatefulSet): Strategy | 'manual' {
-  const { type, rollingUpdate } = spec?.updateStrategy ?? {};
-  if (type === 'OnDelete')
-    return metadata.annotations?.[USER_PARTITION] === undefined ? 'manual' : 'replace';
-  const partition = rollingUpdate?.partition ?? 0;
-  return partition >= HELD_PARTITION ? 'hold' : partition;
+export function strategyOf(set: StatefulSet): Strategy | 'manual' | 'other' {
+  const { annotations = {} } = set.metadata;
+  const step = annotations[STEP];
+  if (set.spec?.updateStrategy?.type !== 'OnDelete')
+    return partitionOf(set) >= HELD_PARTITION && step === undefined ? 'hold' : 'other';
+  if (step !== undefined) return step === set.status?.updateRevision ? 'open' : 'other';
+  return isRolledByMembers(set) && USER_PARTITION in annotations ? 'other' : 'manual';
 }
 
-/** Whether the partition was lowered by a member or by the reconciler. */
-function isOwnStep(set: StatefulSet): boolean {
-  return set.metadata.annotations?.[STEP] === String(strategyOf(set));
+function partitionOf({ spec }: StatefulSet): number {
+  const { type, rollingUpdate } = spec?.updateStrategy ?? {};
+  return type === 'OnDelete' ? HELD_PARTITION : (rollingUpdate?.partition ?? 0);
 }
 
 /** The lowest ordinal to update. */
 export function userPartition(set: StatefulSet): number {
-  const strategy = strategyOf(set);
-  if (typeof strategy === 'number' && !isOwnStep(set)) return strategy;
-  const kept = Number(set.metadata.annotations?.[USER_PARTITION]);
-  return Number.isSafeInteger(kept) && kept >= 0 && !isFrozen(set) ? kept : 0;
+  const { annotations = {} } = set.metadata;
+  const partition = partitionOf(set);
+  // A leader of 0.9.0 records the partition that it has set as its step.
+  if (partition < HELD_PARTITION && annotations[STEP] !== `${partition}`) return partition;
+  const kept = Number(annotations[USER_PARTITION]);
+  return Number.isSafeInteger(kept) && kept >= 0 && kept !== NOT_A_PARTITION ? kept : 0;
 }
 
-/** The rollout is paused until the volumes are replaced. */
-export const isFrozen = ({ metadata }: StatefulSet): boolean =>
-  metadata.annotations?.[USER_PARTITION] === `${FROZEN_PARTITION}`;
-
-/**
- * @returns false if the StatefulSet changed after `set` was read, because the decision may be stale
- * @throws KubernetesError
- */
+/** @throws KubernetesError (Conflict) if the StatefulSet has changed since `set` was read */
 export async function setStrategy(
   api: Pick<KubernetesApi, 'find' | 'patch'>,
   name: ObjectName,
   set: StatefulSet,
-  strategy: Strategy | 'freeze',
-): Promise<boolean> {
-  try {
-    const changed = await api.patch(STATEFUL_SETS, name, 'merge', patchFor(set, strategy));
-    await releaseFieldOwnership(api, name, changed);
-    return true;
-  } catch (error) {
-    if (isKubernetesError(error, 'Conflict')) return false;
-    throw error;
-  }
-}
-
-function patchFor(set: StatefulSet, strategy: Strategy | 'freeze'): object {
-  const kept = userPartition(set) || (strategy === 'freeze' ? FROZEN_PARTITION : 0);
+  strategy: Strategy,
+): Promise<void> {
+  const isOpen = strategy === 'open';
+  const kept = userPartition(set);
   const annotations = {
-    [USER_PARTITION]: kept > 0 || strategy === 'replace' ? `${kept}` : null,
-    [STEP]: typeof strategy === 'number' ? `${strategy}` : null,
+    // After a rollback, a leader of 0.9.0 continues an open step only if it has this annotation.
+    [USER_PARTITION]: kept > 0 || (isOpen && isRolledByMembers(set)) ? `${kept}` : null,
+    [STEP]: isOpen ? set.status?.updateRevision : null,
   };
-  const partition = typeof strategy === 'number' ? strategy : HELD_PARTITION;
-  return {
+  const updateStrategy = isOpen
+    ? { type: 'OnDelete', rollingUpdate: null }
+    : { type: 'RollingUpdate', rollingUpdate: { partition: HELD_PARTITION } };
+  const changed = await api.patch(STATEFUL_SETS, name, 'merge', {
     metadata: { resourceVersion: set.metadata.resourceVersion, annotations },
-    spec: {
-      updateStrategy:
-        strategy === 'replace'
-          ? { type: 'OnDelete', rollingUpdate: null }
-          : { type: 'RollingUpdate', rollingUpdate: { partition } },
-    },
-  };
+    spec: { updateStrategy },
+  });
+  await releaseFieldOwnership(api, name, changed);
 }

@@ -49,6 +49,7 @@ export interface Condition {
   readonly status: string;
   readonly reason?: string;
   readonly message?: string;
+  readonly lastTransitionTime?: string;
 }
 
 export interface PodPlacement {
@@ -102,9 +103,18 @@ export interface Deployment extends KubernetesObject {
   readonly spec?: { readonly replicas?: number };
 }
 
+export interface Container {
+  readonly name: string;
+  readonly args?: readonly string[];
+  readonly ports?: readonly object[];
+}
+
 export interface PodTemplate {
   readonly metadata?: ObjectMeta;
-  readonly spec?: PodPlacement & { readonly volumes?: readonly object[] };
+  readonly spec?: PodPlacement & {
+    readonly containers?: readonly Container[];
+    readonly volumes?: readonly object[];
+  };
 }
 
 export interface StatefulSet extends KubernetesObject {

@@ -44,4 +44,8 @@ export interface ClusterView {
   /** Members that are unreachable or stalled, or have a broken peer link. */
   readonly impaired: readonly number[];
   readonly databaseBytes: number;
+  /** Members of 0.9.0 report neither of these. */
+  readonly leader?: number | undefined;
+  /** From the leader: the members that have not stored most of the committed log. */
+  readonly lagging?: readonly number[] | undefined;
 }

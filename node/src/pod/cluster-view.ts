@@ -1,10 +1,14 @@
-// A member's view of its cluster, on which the reconciler bases the replacement of volumes.
+// A member's view of its cluster, on which the reconciler bases rollouts and the replacement of
+// volumes.
 import type { ClusterMember } from '../apply/index.ts';
 import type { PodReport } from '../kubernetes/index.ts';
 import type { Member } from '../server/index.ts';
 import { AlarmType } from '../wire/gen/rpc.ts';
 import { isConfirmed } from './member-routes.ts';
 import type { Pods } from './pods.ts';
+
+/** A member that lags further behind cannot contribute to a quorum until it catches up. */
+const MAX_LAG_ENTRIES = 1_000;
 
 /** For a member that is ready for clients. */
 export async function viewOfCluster(
@@ -21,6 +25,9 @@ export async function viewOfCluster(
       .list()
       .filter(isWanted)
       .map((one) => pods.ordinalOf(one) ?? -1);
+  const isLagging = ({ id }: ClusterMember): boolean =>
+    (member.replica.progressOf(id)?.match ?? Infinity) + MAX_LAG_ENTRIES <
+    member.raft().commitIndex;
   return {
     problem: progress.healthProblem ?? null,
     cluster: {
@@ -28,6 +35,8 @@ export async function viewOfCluster(
       learners: ordinals(({ isLearner }) => isLearner),
       impaired: ordinals(({ id }) => !progress.isSound(id)),
       databaseBytes: state.backend.sizeBytes,
+      leader: ordinals(({ id }) => id === member.leader)[0],
+      lagging: ordinals(isLagging),
     },
   };
 }

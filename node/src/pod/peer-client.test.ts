@@ -53,7 +53,6 @@ test.each([
       reason: 'status 404: ',
       runsEtcd,
     });
-    expect(await client.appliedIndex(1)).toBeUndefined();
   } finally {
     client.close();
     server.close();

@@ -74,16 +74,6 @@ export class PeerClient {
   }
 
   /**
-   * Undefined for etcd, which does not report it on the peer port.
-   * @throws Error if the member does not respond
-   */
-  async appliedIndex(ordinal: number): Promise<number | undefined> {
-    const request = { timeoutMs: QUERY_TIMEOUT_MS };
-    const response = await this.call(PEER_ROUTES.membership, ordinal, request);
-    return response.status === 404 ? undefined : decodeMembership(bodyOf(response)).appliedIndex;
-  }
-
-  /**
    * Adds this pod as a learner.
    * @throws EtcdError if the cluster rejects the change; Error if the member does not respond
    */

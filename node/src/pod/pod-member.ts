@@ -15,13 +15,12 @@ import { viewOfCluster } from './cluster-view.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { Discovery, type DiscoveryDeps } from './discovery.ts';
 import { Volume } from './disk.ts';
-import { LeaderZone } from './leader-zone.ts';
 import { MemberInstance } from './member-instance.ts';
 import { PeerClient } from './peer-client.ts';
 import { podLookup } from './pod-addresses.ts';
 import { configOfPod, listenHostOf, podsOf, type Environment, type Pods } from './pods.ts';
 import { ProbePort, type ProbeState } from './probe-port.ts';
-import { RolloutGuard } from './rollout/guard.ts';
+import { StatefulSetFollower } from './stateful-set-follower.ts';
 
 const POLL_MS = 200;
 
@@ -44,7 +43,7 @@ export class PodMember {
   private discovery: Discovery | undefined;
   private ready: Ready | undefined;
   private instance: MemberInstance | undefined;
-  private rollouts: RolloutGuard | undefined;
+  private statefulSet: StatefulSetFollower | undefined;
   /** Serializes the starts and stops of member instances. */
   private cycle: Promise<void> = Promise.resolve();
   private stopping: Promise<void> | undefined;
@@ -83,7 +82,6 @@ export class PodMember {
     this.stopped.abort();
     // A start in progress cannot be interrupted.
     await this.cycle;
-    this.rollouts?.stop();
     await this.instance?.shutDown();
     this.ready?.client.close();
     this.ready?.certificates.close();
@@ -101,7 +99,7 @@ export class PodMember {
   private async startInstance(): Promise<void> {
     this.ready ??= await this.open();
     if (this.ready === undefined) return;
-    this.rollouts ??= this.followStatefulSet(this.ready);
+    this.statefulSet ??= this.followStatefulSet(this.ready);
     const deps = { ...this.ready, config: this.ready.configNow() };
     const discovery = new Discovery(deps);
     this.discovery = discovery;
@@ -115,7 +113,7 @@ export class PodMember {
       over.reason ??= reason;
       this.restart(reason);
     };
-    const wantedMembers = () => this.rollouts?.replicas;
+    const wantedMembers = () => this.statefulSet?.replicas;
     this.instance = await MemberInstance.start(
       { ...deps, onFatal, onRestart, wantedMembers },
       entry,
@@ -125,18 +123,10 @@ export class PodMember {
     if (over.reason !== undefined) this.restart(over.reason);
   }
 
-  private followStatefulSet(ready: Ready): RolloutGuard {
-    const leaderZone = new LeaderZone(ready);
-    const guard = new RolloutGuard({
-      ...ready,
-      member: () => this.instance?.member,
-      onStatefulSet: async (set) => {
-        const isListed = await leaderZone.isListedIn(set);
-        if (this.instance) this.instance.member.preferredLeader.isInLeaderZone = isListed;
-      },
-    });
-    guard.start();
-    return guard;
+  private followStatefulSet(ready: Ready): StatefulSetFollower {
+    const follower = new StatefulSetFollower({ ...ready, member: () => this.instance?.member });
+    void follower.run(this.stopped.signal);
+    return follower;
   }
 
   private restart(reason: string): void {

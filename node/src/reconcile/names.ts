@@ -7,6 +7,8 @@ import type { WantedLeaf } from '../pki/index.ts';
 export const ROLES = ['server', 'peer', 'client'] as const;
 export type Role = (typeof ROLES)[number];
 
+type Named = Pick<KitFile, 'name'>;
+
 /** With authentication enabled, the common name is the user name. */
 const CLIENT_NAME = 'root';
 
@@ -32,11 +34,11 @@ export const authoritySecret = ({ name }: KitFile): string => `${name}-ca`;
 export const caCopySecret = ({ name }: KitFile): string => `${name}-ca-copy`;
 export const policyConfigMap = ({ name }: KitFile): string => `${name}-tls`;
 export const policyCopyConfigMap = ({ name }: KitFile): string => `${name}-tls-copy`;
-export const recordConfigMap = ({ name }: KitFile): string => `${name}-cluster`;
+export const recordConfigMap = ({ name }: Named): string => `${name}-cluster`;
 export const kitConfigMap = ({ name }: KitFile): string => `${name}-config`;
-export const podName = ({ name }: KitFile, ordinal: number): string => `${name}-${ordinal}`;
+export const podName = ({ name }: Named, ordinal: number): string => `${name}-${ordinal}`;
 export const backupClaimName = ({ name }: KitFile): string => `${name}-backup`;
-export const claimName = ({ name }: KitFile, ordinal: number): string =>
+export const claimName = ({ name }: Named, ordinal: number): string =>
   claimOfPod(`${name}-${ordinal}`);
 
 /** The ordinal of the pod that a URL points to, or undefined if it is not one of ours. */

@@ -8,6 +8,7 @@ import {
   isKubernetesError,
   probeUrl,
   type KitFile,
+  type ObjectName,
   type Pod,
 } from '../kubernetes/index.ts';
 import { callUrl, successText } from '../peer/route-client.ts';
@@ -85,7 +86,7 @@ function phaseText({ status }: Pod): string {
  */
 export async function refresh(
   api: Api,
-  { namespace }: KitFile,
+  { namespace }: ObjectName,
   pods: readonly string[],
   now: Date,
 ): Promise<void> {
@@ -102,10 +103,25 @@ export async function refresh(
 }
 
 /**
+ * Gives each pod a new version. A process that stops one member after calling this for the others
+ * therefore excludes any other process that has planned on the same state.
+ * @throws KubernetesError (Conflict) if a pod has changed since it was read
+ */
+export async function assertUnchanged(api: Api, pods: readonly Pod[], now: Date): Promise<void> {
+  for (const { metadata } of pods) {
+    const { namespace = '', name = '', resourceVersion } = metadata;
+    const annotations = { [REFRESH]: `${now.toISOString()} ${resourceVersion}` };
+    await api.patch(PODS, { namespace, name }, 'merge', {
+      metadata: { resourceVersion, annotations },
+    });
+  }
+}
+
+/**
  * The StatefulSet controller backs off when it cannot create a pod, and watches neither claims nor
  * quotas.
  */
-export async function wakeController(api: Api, kit: KitFile, now: Date): Promise<void> {
+export async function wakeController(api: Api, kit: ObjectName, now: Date): Promise<void> {
   const annotations = { [REFRESH]: now.toISOString() };
   await api.patch(STATEFUL_SETS, kit, 'merge', { metadata: { annotations } });
 }

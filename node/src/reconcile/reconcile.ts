@@ -15,16 +15,18 @@ import { ClientTask } from './clients/task.ts';
 import type { ControlLoopDeps, Tasks } from './control/control-loop.ts';
 import { runForever, runOnce, type RunOptions } from './control/run.ts';
 import { membersTask } from './members/members-task.ts';
-import { RolloutTask } from './members/rollout-task.ts';
 import { newestKit, observe } from './objects.ts';
 import { queryClientPort } from './client-names.ts';
 import { queryOverHttp } from './pods.ts';
+import { RolloutTask } from './rollout/task.ts';
 import type { TaskOptions } from './task.ts';
 import { queryPodOverHttp } from './volumes/observe.ts';
 import { VolumeTask } from './volumes/task.ts';
 
 export interface ReconcileOptions
-  extends TaskOptions, Partial<Pick<RunOptions, 'signal' | 'identity' | 'onStatus'>> {
+  extends
+    TaskOptions,
+    Partial<Pick<RunOptions, 'signal' | 'identity' | 'onStatus' | 'onConnected'>> {
   /** Keep running until the signal is aborted. */
   readonly watch?: boolean;
   /** Print the next step for the certificates without executing it. */
@@ -81,6 +83,7 @@ export async function reconcile(
     identity: `${hostname()}_${process.pid}`,
     signal: new AbortController().signal,
     onStatus: () => {},
+    onConnected: () => {},
     ...options,
     tasks: TASKS,
     mounted,

@@ -22,7 +22,8 @@ export function memberPodProblem(
       detail: 'the pod has not been created',
       fix: `If this persists, a quota or an admission policy may reject it: see the Events in \`${kubectl} describe statefulset ${name.replace(/-\d+$/, '')}\`.`,
     };
-  const [problem] = podProblems([pod], [], kubectl);
+  // The member is unreachable in any case, so a new pod needs no grace period.
+  const [problem] = podProblems([pod], [], kubectl, Infinity);
   if (problem !== undefined || pod.status?.phase !== 'Pending') return problem;
   return {
     object,

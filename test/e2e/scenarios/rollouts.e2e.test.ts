@@ -1,43 +1,98 @@
-// Rolling updates. A pod template that does not start costs one member at most.
+// Rolling updates. A pod template that does not start costs no member.
 import assert from 'node:assert/strict';
 import { imageNamed, nextImageTag } from '../cluster/images.ts';
 import { MEMBERS } from '../cluster/kubectl.ts';
+import { LAST_RELEASE } from '../cluster/releases.ts';
 import { until } from '../commands.ts';
-import type { Helm } from '../installers/helm.ts';
+import { Helm } from '../installers/helm.ts';
+import type { Config } from '../installers/installer.ts';
+import type { Pulumi } from '../installers/pulumi.ts';
 import { scenario } from '../scenario.ts';
 import { whileCordoned } from '../store/faults.ts';
 import { backUp } from '../store/operations.ts';
 import type { Store } from '../store/store.ts';
 
-async function deployMissingImage(db: Store<Helm>, ...flags: string[]): Promise<void> {
-  // Long enough for the leader to replace a pod that is down.
-  const upgrade = db.installer.upgrade(
-    '--set=image.tag=missing',
-    '--wait',
-    '--timeout=15s',
-    ...flags,
-  );
-  await assert.rejects(upgrade, /deadline exceeded/);
-}
+const MISTAKES: [change: Config, cause: RegExp][] = [
+  [{ image: { tag: 'missing' } }, /ErrImagePull.*binnacle:missing/],
+  [{ podSpec: { schedulerName: 'not-installed' } }, /NotScheduled.*not-installed/],
+  [
+    {
+      extraVolumes: [{ name: 'key', secret: { secretName: 'absent' } }],
+      extraVolumeMounts: [{ name: 'key', mountPath: '/key' }],
+    },
+    /FailedMount.*"absent" not found/,
+  ],
+  [{ extraFlags: ['--no-such-flag=1'] }, /no-such-flag/],
+];
 
-async function untilBroken(db: Store, pod: string): Promise<void> {
+const rolloutStatus = (db: Store) => db.namespace.field('configmap/binnacle-status', '.data.*');
+
+async function untilImage(db: Store, pod: string, tag: string): Promise<void> {
   const image = () => db.namespace.field(`pod/${pod}`, '.spec.containers[0].image');
-  await until(`the missing image in ${pod}`, async () => (await image()) === imageNamed('missing'));
+  await until(`the image ${tag} in ${pod}`, async () => (await image()) === imageNamed(tag));
   // The controller would stop the next pod within this time.
   await db.oldClient.untilProgress();
 }
 
+async function deployMistake(db: Store<Helm | Pulumi>, cause: RegExp): Promise<void> {
+  const { installer, namespace } = db;
+  if (!(installer instanceof Helm))
+    return installer.killUpdate((update) => update.until((output) => cause.test(output), 90_000));
+  await assert.rejects(installer.upgrade('--wait', '--timeout=10s'), /deadline exceeded/);
+  const describe = () => namespace.asUser('kubectl', ['describe', 'statefulset', 'binnacle']);
+  await until('the Event', async () => assert.match(await describe(), cause), 90_000);
+  assert.match(await db.report('doctor'), cause);
+  await installer.run('rollback', 'binnacle');
+}
+
+/** Exactly the quota of restricted-namespaces.md, and one member on each of three nodes. */
+async function installWithoutSlack(db: Store): Promise<void> {
+  const resources = { requests: { cpu: '50m', memory: '96Mi' } };
+  const hard = { pods: 6, 'requests.cpu': '300m', 'requests.memory': `${3 * 128 + 3 * 96}Mi` };
+  await db.namespace.add('ResourceQuota', 'exact', { spec: { hard } });
+  const labelSelector = {
+    matchLabels: {
+      'app.kubernetes.io/instance': 'binnacle',
+      'app.kubernetes.io/component': 'member',
+    },
+  };
+  const apart = [{ topologyKey: 'kubernetes.io/hostname', labelSelector }];
+  const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: apart } };
+  await db.install({ reconcile: { resources }, placement: { affinity } });
+}
+
+scenario('deploy four mistakes, and correct them', { all: ['helm', 'pulumi'] }, async (db) => {
+  await db.install();
+  const { config } = db;
+  const reconciler = () => db.namespace.field('lease/binnacle-reconciler', '.spec.holderIdentity');
+  const before = await reconciler();
+  for (const [change, cause] of MISTAKES) {
+    await db.step(`deploy ${JSON.stringify(change)}`, { keepsPods: true }, async () => {
+      await db.configure(change);
+      await deployMistake(db, cause);
+      assert.equal(await reconciler(), before);
+    });
+    db.config = { ...config, podSpec: {}, extraVolumes: [], extraVolumeMounts: [] };
+  }
+  await db.change({ podAnnotations: { corrected: 'yes' } });
+});
+
 scenario(
-  'roll out a missing image, a new image and a restart',
-  { all: ['helm', 'helm4'] },
+  'roll out a mistake, a new image and a restart, without spare capacity',
+  { all: ['helm4'] },
   async (db) => {
     const { namespace, members } = db;
-    await db.install();
-    const [first, second] = await members.processes();
-    await deployMissingImage(db);
-    await untilBroken(db, 'binnacle-2');
-    await db.change({});
-    assert.deepEqual((await members.processes()).slice(0, 2), [first, second]);
+    await installWithoutSlack(db);
+    const { config } = db;
+    await db.step('deploy an unknown flag', { keepsPods: true }, async () => {
+      await db.configure({ extraFlags: ['--no-such-flag=1'] });
+      await deployMistake(db, /no-such-flag/);
+    });
+    db.config = config;
+    await db.change(
+      { image: { tag: await nextImageTag() } },
+      { by: () => db.installer.upgrade('--wait') },
+    );
     const gates = await namespace.field(
       'deployments',
       '..spec.replicas',
@@ -45,11 +100,18 @@ scenario(
     );
     assert.match(gates, /^0( 0)*$/);
 
-    await db.change(
-      { image: { tag: await nextImageTag() } },
-      { by: () => db.installer.upgrade('--wait') },
-    );
-
+    const setImage = (tag: string) =>
+      namespace.asUser('kubectl', [
+        'set',
+        'image',
+        'statefulset/binnacle',
+        `binnacle=${imageNamed(tag)}`,
+      ]);
+    await db.step('kubectl set image', { keepsPods: true }, async () => {
+      await setImage('missing');
+      await until('the cause', async () => assert.match(await rolloutStatus(db), /ErrImagePull/));
+      await setImage(await nextImageTag());
+    });
     await db.step('kubectl rollout restart', {}, async () => {
       const before = await members.processes();
       await namespace.asUser('kubectl', ['rollout', 'restart', 'statefulset/binnacle']);
@@ -58,6 +120,29 @@ scenario(
         async () => !(await members.processes()).some((each) => before.includes(each)),
       );
     });
+  },
+);
+
+scenario(
+  'upgrade the last release and roll back, each with a member down',
+  { all: ['helm'], disruptsNodes: true },
+  async (db) => {
+    const { namespace, members } = db;
+    await db.useVersion(LAST_RELEASE);
+    await db.install();
+    for (const version of ['current', LAST_RELEASE] as const) {
+      const [first] = await members.pods();
+      const [, ...others] = await members.processes();
+      await db.useVersion(version);
+      await whileCordoned(first!.spec.nodeName, async () => {
+        await namespace.run('delete', 'pod', 'binnacle-0');
+        await db.configure({});
+        await db.installer.upgrade();
+        await untilImage(db, 'binnacle-0', `${db.config.image?.tag}`);
+        assert.deepEqual((await members.processes()).slice(1), others);
+      });
+      await db.change({});
+    }
   },
 );
 
@@ -71,7 +156,11 @@ scenario(
     const [, ...others] = await members.processes();
     await whileCordoned(first!.spec.nodeName, async () => {
       await namespace.run('delete', 'pod', 'binnacle-0');
-      await deployMissingImage(db, '--force');
+      await until('the member to count as down', async () =>
+        assert.match(await rolloutStatus(db), /2 of 3 healthy/),
+      );
+      const flags = ['--set=image.tag=missing', '--wait', '--timeout=15s', '--force'];
+      await assert.rejects(installer.upgrade(...flags), /deadline exceeded/);
       // As Argo CD's Replace=true does, but with the annotations by which Helm recognizes the
       // object.
       const owner = `$&\n    meta.helm.sh/release-name: binnacle\n    meta.helm.sh/release-namespace: ${namespace.namespace}`;
@@ -80,7 +169,7 @@ scenario(
         .find((each) => /^kind: StatefulSet$/m.test(each))!
         .replace(/^ {2}annotations:$/m, owner);
       await namespace.asUser('kubectl', ['replace', '-f', '-'], { input });
-      await untilBroken(db, 'binnacle-0');
+      await until('the cause', async () => assert.match(await rolloutStatus(db), /ErrImagePull/));
     });
     await db.change({});
     assert.deepEqual((await members.processes()).slice(1), others);

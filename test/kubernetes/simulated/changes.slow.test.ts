@@ -8,22 +8,15 @@ import {
   PODS,
   SPARE_ORDINAL,
   STATEFUL_SETS,
-  isFrozen,
-  isOutdated,
   isReady,
   isRetiring,
-  isStranded,
   lastPodOf,
-  nextChange,
   revisionOf,
   schedulingFailure,
-  setStrategy,
   storageGenerationOf,
   strategyOf,
-  type Strategy,
 } from '../../../node/src/kubernetes/index.ts';
-import { planRollout } from '../../../node/src/pod/rollout/plan.ts';
-import { RolloutTask } from '../../../node/src/reconcile/members/rollout-task.ts';
+import { RolloutTask } from '../../../node/src/reconcile/rollout/task.ts';
 import { progressing, type Task } from '../../../node/src/reconcile/task.ts';
 import { START_MS } from '../../../node/src/reconcile/testing/kit.ts';
 import { Crash } from '../../../node/src/reconcile/testing/memory-api.ts';
@@ -53,33 +46,6 @@ const FIRST = {
   generation: 1,
 };
 
-/** Follows pod/rollout/guard.ts. */
-async function lead(cluster: SimulatedVolumes, downSinceMs: Map<number, number>, nowMs: number) {
-  const { set, ordinals } = cluster;
-  const { observedGeneration, currentRevision, updateRevision } = set.status!;
-  if (!cluster.hasQuorum || observedGeneration !== set.metadata.generation) return;
-  const members = ordinals.map((one) => ({ pod: cluster.pod(one), claim: cluster.claim(one) }));
-  const pods = members.map(({ pod }, ordinal) => {
-    if (cluster.votes(ordinal)) downSinceMs.delete(ordinal);
-    else if (!downSinceMs.has(ordinal)) downSinceMs.set(ordinal, nowMs);
-    const state = pod && {
-      isOutdated: isOutdated(pod, updateRevision),
-      isTerminating: pod.metadata.deletionTimestamp !== undefined,
-      isStuck: false,
-      isReady: isReady(pod),
-      isStranded: isStranded(schedulingFailure(pod)),
-    };
-    const sinceMs = downSinceMs.get(ordinal);
-    return { ordinal, pod: state, downMs: sinceMs && nowMs - sinceMs };
-  });
-  const strategy = strategyOf(set) as Strategy;
-  const change = nextChange({ set, members }, Math.max(...cluster.voters) >= ordinals.length);
-  const hasNewTemplate = currentRevision !== updateRevision;
-  const plan = planRollout({ pods, strategy, hasNewTemplate, userPartition: 0, change });
-  if (plan.strategy !== strategy) await setStrategy(cluster.api, cluster.kit, set, plan.strategy);
-  else for (const ordinal of plan.replace) cluster.deletePod(ordinal);
-}
-
 class Installation {
   readonly cluster: SimulatedVolumes;
   readonly lines: string[] = [];
@@ -87,7 +53,6 @@ class Installation {
   nowMs = START_MS;
   tasks: Task[] = [];
   private isNew = true;
-  private readonly downSinceMs = new Map<number, number>();
 
   constructor(members: number, seed = 1) {
     this.settings = { ...FIRST, members };
@@ -106,15 +71,17 @@ class Installation {
       emitEvent: () => Promise.resolve(),
     };
     const volumes = () => new VolumeTask(deps, { gateTimeoutMs: 300_000 });
-    const rollout = new RolloutTask(deps, () => Promise.resolve(undefined));
-    this.tasks = [...Array.from({ length: reconcilers }, volumes), rollout];
+    const tasks = () => [volumes(), new RolloutTask(deps)];
+    this.tasks = Array.from({ length: reconcilers }, tasks).flat();
   }
 
   async commit(change: Partial<Settings>) {
+    const shrinks = (change.members ?? Infinity) < this.settings.members;
     this.settings = { ...this.settings, ...change };
     this.lines.push(`== ${JSON.stringify(this.settings)}`);
     this.cluster.deployConfigMap(this.settings);
-    await this.step();
+    // The step could restart a member. Real members wait for it before they leave, but these do not.
+    if (!shrinks) await this.step();
     this.cluster.deploy(this.settings);
     this.isNew = true;
   }
@@ -125,10 +92,10 @@ class Installation {
       error instanceof Crash ? (this.restart(1), progressing('crashed')) : retryConflict(error);
     const input = { kit: cluster.kit, isNew, reissue: [] };
     const [outcome] = await Promise.all(this.tasks.map((task) => task.step(input).catch(survive)));
-    await lead(cluster, this.downSinceMs, this.nowMs).catch(survive);
     if (lines.at(-1) !== outcome!.message) lines.push(outcome!.message);
     this.isNew = false;
     this.nowMs += outcome!.hasActed ? 0 : 5000;
+    cluster.nowMs = this.nowMs;
     cluster.advance(outcome!.hasActed ? 3 : 60);
     return outcome!;
   }
@@ -156,7 +123,7 @@ class Installation {
         reason === 'UpToDate' &&
         cluster.voters.size === members &&
         cluster.ordinals.every(isRight) &&
-        !isFrozen(cluster.set) &&
+        strategyOf(cluster.set) === 'hold' &&
         (cluster.claim(SPARE_ORDINAL) ?? cluster.pod(SPARE_ORDINAL)) === undefined,
     );
   }
@@ -329,7 +296,7 @@ test('a lower generation, or another class alone, replaces no volume', async () 
 test.each([
   [{ class: MISSING_CLASS }, 'binnacle-9 has no volume yet'],
   [{ size: '1Gi' }, 'storage.size is 1Gi, which is too small for the database'],
-  [{ image: BROKEN_IMAGE }, 'until the rolling update has finished: binnacle-2'],
+  [{ image: BROKEN_IMAGE }, 'until the rolling update has finished'],
 ])('%j fails, and changes no volume', async (change, cause) => {
   const it = await install(3);
   await it.commit({ ...change, generation: 2 });

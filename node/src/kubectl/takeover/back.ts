@@ -27,7 +27,7 @@ export async function returnToEtcd(takeover: Takeover): Promise<void> {
   const { members, etcdSelector, release } = record;
   await relabel(takeover, { members, from: binnacleSelector(name), to: etcdSelector });
   if ((await kubectl.get('statefulset', name)) === undefined) {
-    // Binnacle's leader would take the new StatefulSet for its own, and hold its rollout.
+    // Binnacle's reconciler would take the new StatefulSet for its own, and hold its rollout.
     await kubectl.run(['delete', 'rolebindings', name, `${name}-reconcile`, '--ignore-not-found']);
     screen.line('\nNow run this in another terminal, and leave this command running:\n');
     screen.line(`  ${helmLine(takeover, ['rollback', release.name, `${release.revision}`])}\n`);

@@ -1,8 +1,9 @@
 // The takeover itself. Each step looks at the cluster first, so a second run continues the first.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isReady, type ConfigMap } from '../../kubernetes/index.ts';
+import { REPLACE_FIRST, conditionLine, isReady, type ConfigMap } from '../../kubernetes/index.ts';
 import { Problem } from '../../terminal/problem.ts';
+import { gatherReconcilerState } from '../reconciler-state.ts';
 import { confirmed } from '../screen.ts';
 import { helmLine, takeoverLine, waitUntil, type Takeover } from './context.ts';
 import { accessOf, readSecret, writeSecrets } from './credentials.ts';
@@ -85,8 +86,9 @@ const runsBinnacle = (pod: MemberPod | undefined): boolean =>
   pod !== undefined && hasContainer(pod.spec, 'binnacle');
 
 /**
- * Takes at most one step, and resolves with what to wait for. Only a Binnacle leader replaces pods,
- * so this replaces the first one, and moves leadership away from etcd whenever etcd has it.
+ * Takes at most one step, and resolves with what to wait for. The reconciler replaces the pods, but
+ * cannot query etcd. This releases the first one, and moves leadership away from etcd whenever etcd
+ * has it.
  */
 async function replaceMembers(
   { name, kubectl, screen }: Takeover,
@@ -105,20 +107,27 @@ async function replaceMembers(
   const leader = states.find(({ isLeader }) => isLeader);
   const [successor] = upgraded;
 
-  // This comes before the wait for other pods, because the new leader replaces one that is down.
   if (leader !== undefined && successor !== undefined && !upgraded.includes(leader)) {
     await members.moveLeader(leader, successor);
     screen.line(`Made ${successor.pod} the leader.`);
     return progress;
   }
-  if (down.length > 0) return `${progress}, and ${down.join(', ')} is not ready`;
-  const [obstacle] = healthObstacles(states, names);
-  if (obstacle !== undefined) return obstacle;
-  if (replaced === pods.length) return undefined;
-  if (replaced > 0 || leader === undefined) return progress;
-
-  const ordinal = states.findLastIndex(({ isLeader }) => !isLeader);
-  await kubectl.run(['delete', 'pod', `${names[ordinal]}`, '--wait=false']);
-  screen.line(`Replacing the follower ${names[ordinal]}.`);
-  return progress;
+  const [obstacle] =
+    down.length > 0
+      ? [`${progress}, and ${down.join(', ')} is not ready`]
+      : healthObstacles(states, names);
+  const mayBegin = obstacle === undefined && replaced === 0 && leader !== undefined;
+  const first = mayBegin ? states.findLast(({ isLeader }) => !isLeader)?.pod : undefined;
+  for (const { metadata } of pods.filter((pod) => pod !== undefined)) {
+    const isFirst = metadata.name === first;
+    if (isFirst === (metadata.annotations?.[REPLACE_FIRST] !== undefined)) continue;
+    const annotations = { [REPLACE_FIRST]: isFirst ? 'true' : null };
+    const patch = JSON.stringify({ metadata: { annotations } });
+    await kubectl.try(['patch', 'pod', `${metadata.name}`, '--type=merge', '--patch', patch]);
+    if (isFirst) screen.line(`Replacing the follower ${first}.`);
+  }
+  if (obstacle !== undefined || replaced === pods.length) return obstacle;
+  const { status } = (await gatherReconcilerState(kubectl, name)) ?? {};
+  const rollout = status?.conditions.find(({ type }) => type === 'Rollout');
+  return rollout === undefined ? progress : conditionLine(rollout);
 }

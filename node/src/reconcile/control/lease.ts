@@ -30,9 +30,10 @@ export class ReconcilerLease {
 
   /**
    * Takes or renews the Lease.
+   * @param succeeds takes it from another pod of the reconciler's Deployment too
    * @returns false if another process has it
    */
-  async acquire(known?: Lease): Promise<boolean> {
+  async acquire(known?: Lease, succeeds = false): Promise<boolean> {
     const { api, kit, identity } = this;
     const name = `${kit.name}-reconciler`;
     const found = known ?? (await api.find(LEASES, { namespace: kit.namespace, name }));
@@ -40,7 +41,9 @@ export class ReconcilerLease {
     const nowMs = api.serverMs ?? realClock.wallMs();
     const { holderIdentity = '', renewTime = '', leaseDurationSeconds = 0 } = found?.spec ?? {};
     const isValid = Math.abs(nowMs - Date.parse(renewTime)) < leaseDurationSeconds * 1000;
-    if (isValid && holderIdentity !== '' && holderIdentity !== identity) return false;
+    const isPredecessor = succeeds && holderIdentity.startsWith(`${name}-`);
+    if (isValid && holderIdentity !== '' && holderIdentity !== identity && !isPredecessor)
+      return false;
     const spec = {
       holderIdentity: identity,
       leaseDurationSeconds: DURATION_SECONDS,

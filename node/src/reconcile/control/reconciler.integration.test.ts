@@ -43,9 +43,9 @@ const run = (identity: string, more: Partial<ReconcileOptions> = {}) =>
     ...more,
   });
 
-function start(identity: string) {
+function start(identity: string, print = (_: string): unknown => undefined) {
   const stopped = new AbortController();
-  const running = run(identity, { watch: true, signal: stopped.signal });
+  const running = run(identity, { watch: true, signal: stopped.signal, print });
   stops.push(() => (stopped.abort(), running));
   return stops.at(-1)!;
 }
@@ -138,6 +138,18 @@ it('takes a Lease only when it has expired or was released', async () => {
   expect(status()?.reconciler).toBe('first');
   await stopFirst();
   await soon(() => status()?.reconciler === 'second');
+});
+
+it('takes the Lease from the previous pod of its Deployment, which does not take it back', async () => {
+  const printed: string[] = [];
+  start('binnacle-reconciler-old', (line) => printed.push(line));
+  await soon(status);
+  start('binnacle-reconciler-new');
+  await soon(() => printed.includes('waiting for another pod to release the Lease'));
+  await soon(() => status()?.reconciler === 'binnacle-reconciler-new');
+  expect(server.peek('leases', 'c', 'binnacle-reconciler')).toMatchObject({
+    spec: { holderIdentity: 'binnacle-reconciler-new' },
+  });
 });
 
 it('replaces a pod with a corrected image although its sidecar runs', async () => {

@@ -23,14 +23,23 @@ const AWAITED: readonly ConditionType[] = ['Certificates', 'Clients', 'Volumes',
 
 export interface RunOptions extends Omit<ControlLoopOptions, 'trustsMounted'> {
   readonly signal: AbortSignal;
+  /** Called whenever the Lease could be read, which shows that the pod can work. */
+  readonly onConnected: () => void;
 }
 
-/** Resolves when the signal is aborted. */
+/**
+ * Resolves when the signal is aborted. The previous pod of the Deployment runs until this one is
+ * ready, which can require applying the configuration, so this one takes the Lease from it once.
+ */
 export async function runForever(deps: ControlLoopDeps, options: RunOptions): Promise<void> {
   let shown = '';
+  let hasLed = false;
   while (!options.signal.aborted) {
-    const state = await lead(deps, { ...options, trustsMounted: false }).then(
-      (hasLed) => (hasLed ? 'released the Lease' : 'waiting for another pod to release the Lease'),
+    const state = await lead(deps, { ...options, trustsMounted: false }, !hasLed).then(
+      (hadLease) => {
+        hasLed ||= hadLease;
+        return hadLease ? 'released the Lease' : 'waiting for another pod to release the Lease';
+      },
       (error: unknown) => `failed to acquire the Lease, retrying: ${messageOf(error)}`,
     );
     if (state !== shown) deps.print(state);
@@ -67,14 +76,20 @@ export async function runOnce(deps: ControlLoopDeps, options: RunOptions): Promi
  * Reconciles until the signal is aborted or the Lease is lost.
  * @returns false if another process holds the Lease
  */
-async function lead(deps: ControlLoopDeps, options: RunOptions & ControlLoopOptions) {
+async function lead(
+  deps: ControlLoopDeps,
+  options: RunOptions & ControlLoopOptions,
+  succeeds = false,
+) {
   const lease = new ReconcilerLease(deps.api, options.mounted, options.identity);
   const work = (signal: AbortSignal) => {
     // Every watch listens to the signal, which exceeds Node's default limit of listeners.
     setMaxListeners(0, signal);
     return new ControlLoop(deps, options, signal).run();
   };
-  if (!(await lease.acquire())) return false;
+  const isHeld = await lease.acquire(undefined, succeeds);
+  options.onConnected();
+  if (!isHeld) return false;
   await lease.holdDuring(work, options.signal);
   return true;
 }

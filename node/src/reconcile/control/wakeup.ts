@@ -8,7 +8,7 @@ import type { TaskDeps } from '../task.ts';
 /**
  * A change of a pod or claim shows in the StatefulSet's status, or happens while a task is polling.
  */
-const WATCHED_KINDS = ['ConfigMap', 'Secret', 'StatefulSet'];
+const WATCHED_KINDS = ['ConfigMap', 'Deployment', 'Secret', 'StatefulSet'];
 /** While watches are rejected, the readers poll at this interval. */
 const MIN_WATCH_MS = 10_000;
 

@@ -62,8 +62,13 @@ export class MemoryApi implements Api {
     });
   }
 
-  apply<T extends KubernetesObject>(of: Resource<T>, object: T): Promise<T> {
+  apply<T extends KubernetesObject>(
+    of: Resource<T>,
+    object: T,
+    { isDryRun = false } = {},
+  ): Promise<T> {
     this.note('patch', of, object.metadata.name ?? '');
+    if (isDryRun) return Promise.resolve(object);
     return this.write(() => {
       const before = this.peek(of, object.metadata.name ?? '');
       if (before === undefined) return this.add(of, object);

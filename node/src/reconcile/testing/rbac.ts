@@ -15,7 +15,7 @@ import {
 } from '../names.ts';
 import { issuerSecrets } from '../objects.ts';
 import type { Asked } from './memory-api.ts';
-import { LEASES, SPARE_ORDINAL } from '../../kubernetes/index.ts';
+import { LEASES, SPARE_ORDINAL, trialPodName } from '../../kubernetes/index.ts';
 
 /** A rule of rbac.authorization.k8s.io/v1. */
 export interface Rule {
@@ -28,6 +28,7 @@ export interface Rule {
 
 export function rbacRulesOf(kit: KitFile, gate = `${kit.name}-rollout`): Rule[] {
   const ordinals = Array.from({ length: SPARE_ORDINAL + 1 }, (_, i) => i);
+  const pods = [...ordinals.map((i) => podName(kit, i)), trialPodName(kit.name)];
   const leaves = Object.values(secretNames(kit));
   const cronJobs = [`${kit.name}-backup`, `${kit.name}-secondary`];
   const isOwn = kit.tls.issuer === 'self';
@@ -58,22 +59,14 @@ export function rbacRulesOf(kit: KitFile, gate = `${kit.name}-rollout`): Rule[] 
     core('secrets', ['get', 'watch', 'update'], [caCopySecret(kit)]),
     core('secrets', ['create']),
     ...(isOwn ? [] : [core('secrets', ['get', 'watch', ...reissues], issuerSecrets(kit))]),
-    core(
-      'pods',
-      ['get', 'patch', 'delete'],
-      ordinals.map((i) => podName(kit, i)),
-    ),
+    core('pods', ['get', 'patch', 'delete'], pods),
     core(
       'persistentvolumeclaims',
       ['get', 'patch', 'delete'],
       ordinals.map((i) => claimName(kit, i)),
     ),
     core('persistentvolumeclaims', ['create']),
-    core(
-      'pods',
-      ['create'],
-      ordinals.map((i) => podName(kit, i)),
-    ),
+    core('pods', ['create'], pods),
     core('services', ['get'], [`${kit.name}-headless`]),
     ...(kit.backup?.claim === undefined
       ? []
@@ -83,7 +76,7 @@ export function rbacRulesOf(kit: KitFile, gate = `${kit.name}-rollout`): Rule[] 
       : [{ ...core('cronjobs', ['get'], cronJobs), apiGroups: ['batch'] }]),
     core('events', ['create', 'patch', 'list']),
     { ...core('statefulsets', ['get', 'watch', 'patch'], [kit.name]), apiGroups: ['apps'] },
-    { ...core('deployments', ['get', 'patch'], [gate]), apiGroups: ['apps'] },
+    { ...core('deployments', ['get', 'watch', 'patch'], [gate]), apiGroups: ['apps'] },
     { ...core('leases', ['create']), apiGroups: [LEASES.group] },
     { ...core('leases', ['get', 'update'], [`${kit.name}-reconciler`]), apiGroups: [LEASES.group] },
   ];

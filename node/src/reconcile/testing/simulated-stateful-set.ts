@@ -7,15 +7,15 @@ import {
   SPARE_ORDINAL,
   STATEFUL_SETS,
   STORAGE_GENERATION,
+  TRIAL_RESOURCES,
   isOutdated,
   isReady,
-  strategyOf,
   type KitFile,
   type PersistentVolumeClaim as Claim,
   type Pod,
   type StatefulSet,
 } from '../../kubernetes/index.ts';
-import { kitJson, testKit } from './kit.ts';
+import { START_MS, kitJson, testKit } from './kit.ts';
 import { MemoryApi } from './memory-api.ts';
 
 /** No volume of this class is ever provisioned. */
@@ -43,6 +43,7 @@ export class SimulatedStatefulSet {
   /** The node pool of each volume, by the claim's UID. */
   readonly pools = new Map<string | undefined, string | undefined>();
   kit: KitFile = testKit();
+  nowMs = START_MS;
   private revision = '';
   /** By ordinal: how many of its steps the controller skips. */
   private readonly backoff = new Map<number, number>();
@@ -67,6 +68,7 @@ export class SimulatedStatefulSet {
     const annotations = {
       ...metadata?.annotations,
       [STORAGE_GENERATION]: `${settings.generation}`,
+      [TRIAL_RESOURCES]: '{}',
     };
     this.api.put(STATEFUL_SETS, {
       metadata: { name: 'binnacle', annotations, generation: (metadata?.generation ?? 0) + 1 },
@@ -110,11 +112,19 @@ export class SimulatedStatefulSet {
     const next = ordinals.findLast((one) => !isUpdated(this.pod(one)));
     const currentRevision = (next !== undefined && set.status?.currentRevision) || updateRevision;
     const observedGeneration = set.metadata.generation ?? 0;
-    const status = { observedGeneration, currentRevision, updateRevision };
+    const pods = ordinals.flatMap((one) => this.pod(one) ?? []);
+    const status = {
+      observedGeneration,
+      currentRevision,
+      updateRevision,
+      replicas: pods.length,
+      readyReplicas: pods.filter(isReady).length,
+      updatedReplicas: pods.filter((one) => !isOutdated(one, updateRevision)).length,
+    };
     if (JSON.stringify(status) !== JSON.stringify(set.status))
       this.api.put(STATEFUL_SETS, { ...set, status });
-    const strategy = strategyOf(set);
-    const isOpen = typeof strategy === 'number' && ordinal >= strategy;
+    const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
+    const isOpen = ordinal >= (rollingUpdate?.partition ?? Infinity);
     const pod = this.pod(ordinal);
     // The controller does not see the deletion of another owner's pod, and backs off meanwhile.
     if (pod?.metadata.ownerReferences?.[0]?.['kind'] === 'Service')
@@ -128,9 +138,10 @@ export class SimulatedStatefulSet {
       this.claim(ordinal) ??
       this.api.add(CLAIMS, { metadata: { name: `data-${name}` }, spec: TEMPLATE });
     if (claim.metadata.deletionTimestamp !== undefined || pod !== undefined) return;
-    const revision = isOpen || strategy === 'replace' ? updateRevision : currentRevision;
+    const revision = isOpen || type === 'OnDelete' ? updateRevision : currentRevision;
     const labels = { 'controller-revision-hash': revision };
-    this.api.add(PODS, { metadata: { name, labels }, spec: specOf(revision) });
+    const metadata = { name, labels, creationTimestamp: new Date(this.nowMs).toISOString() };
+    this.api.add(PODS, { metadata, spec: specOf(revision) });
   }
 
   /** A volume is created in the pool of its first pod, and stays there. */

@@ -88,6 +88,7 @@ export class SimulatedVolumes extends SimulatedStatefulSet {
       (ordinal: number) => this.releaseClaim(ordinal),
       (ordinal: number) => this.runPod(ordinal),
       (ordinal: number) => this.failOrReturn(ordinal),
+      () => this.runTrial(),
     ];
     const pick = <T>(all: readonly T[]): T => all[Math.floor(this.random() * all.length)]!;
     for (let step = 0; step < steps; step++) {
@@ -139,6 +140,15 @@ export class SimulatedVolumes extends SimulatedStatefulSet {
 
   get hasQuorum(): boolean {
     return [...this.voters].filter((one) => this.runs(one)).length > this.voters.size / 2;
+  }
+
+  private runTrial(): void {
+    const pod = this.api.peek(PODS, 'binnacle-trial');
+    if (pod === undefined || this.random() < 0.7) return;
+    const state = revisionOf(pod)?.startsWith(BROKEN_IMAGE)
+      ? { waiting: { reason: 'ErrImagePull', message: 'not found' } }
+      : { terminated: { exitCode: 0 } };
+    this.updatePod({ ...pod, status: { containerStatuses: [{ name: 'binnacle', state }] } });
   }
 
   /** Follows pod/decide.ts and pod/shutdown.ts. */

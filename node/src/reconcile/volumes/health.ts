@@ -1,4 +1,4 @@
-// The evidence that a step of a volume replacement needs: these members vote and have every entry.
+// The evidence that a step of a rollout or a volume replacement needs: these members vote and have every entry.
 import {
   SPARE_ORDINAL,
   isReady,
@@ -8,7 +8,7 @@ import {
   type ClusterView,
 } from '../../kubernetes/index.ts';
 import { isUnused } from './claims.ts';
-import type { Slot, ClusterState } from './observe.ts';
+import type { Observed, Slot } from './observe.ts';
 
 export interface Obstacle {
   readonly text: string;
@@ -25,8 +25,11 @@ export const viewsOf = (slots: readonly Slot[]): ClusterView[] =>
   slots.flatMap(({ report }) => (typeof report === 'string' ? [] : (report.cluster ?? [])));
 
 /** Empty if each of `slots` has caught up, and sees all of them as working voters. */
-export function obstaclesAmong(slots: readonly Slot[], state: ClusterState): Obstacle[] {
-  const views = viewsOf(slots);
+export function obstaclesAmong(
+  slots: readonly Slot[],
+  state: Observed,
+  views = viewsOf(slots),
+): Obstacle[] {
   return slots.flatMap((slot): Obstacle | [] => {
     const { name, ordinal, claim, pod, report } = slot;
     const isEphemeral = !state.set.spec?.volumeClaimTemplates?.length;
@@ -66,8 +69,9 @@ export function obstaclesAmong(slots: readonly Slot[], state: ClusterState): Obs
 }
 
 /** Why the pod is not scheduled or keeps crashing, in parentheses, or ''. */
-function podProblemOf({ pod }: Slot, { kit }: ClusterState): string {
-  const [found] = pod === undefined ? [] : podProblems([pod], [], `kubectl -n ${kit.namespace}`);
+function podProblemOf({ pod }: Slot, { kit }: Observed): string {
+  // The result only describes a wait, so a new pod needs no grace period.
+  const [found] = podProblems(pod ? [pod] : [], [], `kubectl -n ${kit.namespace}`, Infinity);
   if (found === undefined) return '';
   const log = (pod && memberContainerOf(pod))?.lastState?.terminated?.message ?? '';
   const last = log.trim().split('\n').at(-1) ?? '';

@@ -14,6 +14,7 @@ import {
   type Change,
   type ClusterRecord,
   type KitFile,
+  type ObjectName,
   type PersistentVolumeClaim,
   type Pod,
   type PodReport,
@@ -35,8 +36,8 @@ export interface Slot {
   readonly report: PodReport | string;
 }
 
-export interface ClusterState {
-  readonly kit: KitFile;
+export interface Observed<Kit extends ObjectName = ObjectName> {
+  readonly kit: Kit;
   readonly set: StatefulSet;
   /** One for each replica. */
   readonly members: readonly Slot[];
@@ -52,6 +53,8 @@ export interface ClusterState {
   readonly awaitsRestore: boolean;
 }
 
+export type ClusterState = Observed<KitFile>;
+
 /**
  * Queries the pod at an IP address.
  * @throws Error if there is no valid response
@@ -63,7 +66,14 @@ const podReport = z.object({
   problem: z.string().nullable(),
   blankClaim: z.object({ uid: z.string(), isRetiring: z.boolean() }).nullable(),
   cluster: z
-    .object({ voters: ordinals, learners: ordinals, impaired: ordinals, databaseBytes: z.number() })
+    .object({
+      voters: ordinals,
+      learners: ordinals,
+      impaired: ordinals,
+      databaseBytes: z.number(),
+      leader: z.number().optional(),
+      lagging: ordinals.optional(),
+    })
     .nullable(),
   hasOldData: z.boolean().optional(),
 });
@@ -76,11 +86,11 @@ export const queryPodOverHttp: QueryPod = async (address) =>
  * therefore based on reports that are newer than that version.
  * @returns undefined if there is no StatefulSet
  */
-export async function observeCluster(
+export async function observeCluster<Kit extends ObjectName>(
   api: Api,
-  kit: KitFile,
+  kit: Kit,
   query: QueryPod,
-): Promise<ClusterState | undefined> {
+): Promise<Observed<Kit> | undefined> {
   const { namespace, name } = kit;
   const set = await api.find(STATEFUL_SETS, { namespace, name });
   const { replicas = 0 } = set?.spec ?? {};
@@ -119,7 +129,7 @@ export async function observeCluster(
 const epochOf = (record: ClusterRecord): string =>
   `${formatId(record.clusterId)}/${newestGeneration(record)}`;
 
-async function readRecord(api: Api, kit: KitFile): Promise<ClusterRecord | undefined> {
+async function readRecord(api: Api, kit: ObjectName): Promise<ClusterRecord | undefined> {
   const place = { namespace: kit.namespace, name: recordConfigMap(kit) };
   const found = await api.find(CONFIG_MAPS, place);
   try {

@@ -23,9 +23,7 @@ export type Write =
         | 'hand-over'
         | 'create-claim'
         /** Annotates an empty claim that is as configured with the generation. */
-        | 'adopt-claim'
-        | 'freeze-rollout'
-        | 'resume-rollout';
+        | 'adopt-claim';
       readonly slot: Slot;
     }
   | { readonly kind: 'annotate'; readonly slot: Slot; readonly marks: Marks }

@@ -28,6 +28,8 @@ const WARN_AFTER_MS = 60_000;
 const COPY_TIMEOUT_MS = 6 * 3_600_000;
 const EVENT_STEPS: readonly Write['kind'][] = [
   'begin',
+  'delete-pod',
+  'create-pod',
   'delete-claim',
   'hand-over',
   'create-claim',

@@ -7,7 +7,6 @@ import {
   LAST_POD,
   MOVING,
   fits,
-  isFrozen,
   isMisplaced,
   isMoveRequested,
   isReady,
@@ -17,12 +16,11 @@ import {
   runsMember,
   schedulingFailure,
   strategyOf,
-  userPartition,
   type LastPod,
 } from '../../kubernetes/index.ts';
 import type { ClusterState, Slot } from './observe.ts';
 import { newestSource, type PodSource } from './own-pods.ts';
-import { isTerminating, type Marks, type Write } from './steps.ts';
+import { isTerminating, wait, type Marks, type Wait, type Write } from './steps.ts';
 
 /** Ends the revision of a pod that has the newest template with an earlier placement. */
 const PINNED = '-pin';
@@ -47,15 +45,12 @@ export function placementMarks({ pod, claim }: Slot, state: ClusterState): Marks
   return { ...marks, [LAST_POD]: JSON.stringify(seen) };
 }
 
-export function planTemplates(state: ClusterState): Write | undefined {
-  const { set, members, spare } = state;
+export function planTemplates(state: ClusterState): Write | Wait | undefined {
+  const { set, members } = state;
   const strategy = strategyOf(set);
   const misplaced = members.filter((slot) => isMisplaced(slot, state));
-  const [first] = misplaced;
-  if (first === undefined && isFrozen(set)) return { kind: 'resume-rollout', slot: spare };
-  if (first === undefined || strategy === 'manual') return members.map(keepPod).find(Boolean);
-  if (strategy !== 'hold' || (!isFrozen(set) && userPartition(set) === 0))
-    return { kind: 'freeze-rollout', slot: first };
+  if (misplaced.length === 0 || strategy === 'manual') return members.map(keepPod).find(Boolean);
+  if (strategy !== 'hold') return wait('the rolling update is held');
   const [known] = misplaced.flatMap(({ claim }) => lastPodOf(claim) ?? []);
   const sourceOf = (slot: Slot) =>
     misplaced.includes(slot)

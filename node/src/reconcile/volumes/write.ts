@@ -6,14 +6,13 @@ import {
   RETIRING,
   SERVICES,
   MOVING,
-  setStrategy,
   type ObjectMeta,
 } from '../../kubernetes/index.ts';
 import { claimName } from '../names.ts';
 import type { ClientApi } from '../objects.ts';
 import { wakeController } from '../pods.ts';
 import { HANDOVER, generationMarks, newClaim } from './claims.ts';
-import type { ClusterState } from './observe.ts';
+import type { ClusterState, Observed } from './observe.ts';
 import { standsInFor } from './upkeep.ts';
 import type { Write } from './steps.ts';
 import { controlledBy, replicaPod, sparePod } from './own-pods.ts';
@@ -51,10 +50,6 @@ export async function write(
     case 'create-pod':
       if (slot.pod) await api.delete(PODS, pod, seen);
       return api.apply(PODS, replicaPod(state, slot, step.source));
-    case 'freeze-rollout':
-      return setStrategy(api, kit, set, 'freeze');
-    case 'resume-rollout':
-      return setStrategy(api, kit, set, 'hold');
     case 'begin':
       return api.create(CLAIMS, newClaim(state, spare.ordinal, slot.ordinal));
     case 'create-spare-pod':
@@ -88,7 +83,7 @@ export async function write(
   }
 }
 
-async function headlessService(api: ClientApi, { kit, set }: ClusterState) {
+export async function headlessService(api: ClientApi, { kit, set }: Observed) {
   const name = set.spec?.serviceName ?? '';
   const found = await api.find(SERVICES, { namespace: kit.namespace, name });
   if (found === undefined) throw new Error(`Service ${name} does not exist`);
@@ -109,10 +104,6 @@ export function textOf({ kit, spare }: ClusterState, { kind, slot }: Write): str
       return `return ${slot.name} to the StatefulSet`;
     case 'create-pod':
       return `create ${slot.name} from the template that can use its volume`;
-    case 'freeze-rollout':
-      return `hold the rolling update, because the new placement may exclude the volume of ${slot.name}`;
-    case 'resume-rollout':
-      return 'release the rolling update';
     case 'begin':
       return `replace the volume of ${slot.name} (${wanted}): add the temporary member ${spare.name}`;
     case 'create-spare-pod':
@@ -124,7 +115,7 @@ export function textOf({ kit, spare }: ClusterState, { kind, slot }: Write): str
     case 'adopt-claim':
       return `keep the empty volume ${claim}, which is as configured`;
     case 'delete-pod':
-      return `stop ${slot.name}`;
+      return `stop ${slot.name} for the replacement of a volume`;
     case 'delete-claim':
       return `delete the ${slot === spare ? 'temporary' : 'old'} volume ${claim}`;
     case 'hand-over':

@@ -1,0 +1,127 @@
+// The next step of a rolling update, as a pure function of the observed state. See
+// docs/design/kubernetes.md#rolling-updates.
+import {
+  isOutdated,
+  isReady,
+  isStranded,
+  runsMember,
+  schedulingFailure,
+  strategyOf,
+  userPartition,
+  type Strategy,
+} from '../../kubernetes/index.ts';
+import { surplusMembers, viewsOf, type Obstacle } from '../volumes/health.ts';
+import type { Observed, Slot } from '../volumes/observe.ts';
+import { isTerminating, wait, type Wait } from '../volumes/steps.ts';
+import { isDown, isStuck, obstaclesToStopping, DOWN_AFTER_MS } from './evidence.ts';
+
+/** What is known about the newest template. */
+export type Verdict = 'passed' | 'pending' | 'failed';
+
+export interface RolloutState extends Observed {
+  readonly verdict: Verdict;
+  readonly nowMs: number;
+  /** For how long a pod has been missing, or 0. */
+  readonly missingMs: number;
+}
+
+export interface Replace {
+  readonly kind: 'replace';
+  readonly slot: Slot;
+  /** Whether the member votes, so that its stop must not overlap with another. */
+  readonly isServing: boolean;
+}
+
+export type RolloutStep =
+  | Replace
+  | Wait
+  | { readonly kind: 'set-strategy'; readonly strategy: Strategy }
+  /** The controller is creating a pod, which must get the newest template. */
+  | { readonly kind: 'recreate'; readonly slot: Slot }
+  /** Members run and wait for the trial pod. */
+  | { readonly kind: 'await-trial' }
+  | { readonly kind: 'done' };
+
+export function planRollout(state: RolloutState): RolloutStep {
+  const strategy = strategyOf(state.set);
+  if (strategy === 'manual') return { kind: 'done' };
+  const step = nextStep(state);
+  const isReplacing = step.kind === 'replace' || step.kind === 'recreate';
+  const wanted = isReplacing && hasNewTemplate(state) ? 'open' : 'hold';
+  return strategy === wanted ? step : { kind: 'set-strategy', strategy: wanted };
+}
+
+/** The members whose pods should have the newest template, and do not. */
+export const outdatedSlots = ({ set, members }: Observed): Slot[] =>
+  members
+    .slice(userPartition(set))
+    .filter(({ pod }) => pod !== undefined && isOutdated(pod, set.status?.updateRevision));
+
+/** Whether a pod that is recreated under `hold` would be outdated. */
+const hasNewTemplate = ({ set }: Observed): boolean =>
+  set.status?.currentRevision !== set.status?.updateRevision;
+
+function nextStep(state: RolloutState): RolloutStep {
+  if (state.change === 'relocate') return wait('their volumes are replaced');
+  return repair(state) ?? finishReplacement(state) ?? updateNext(state);
+}
+
+/** A member that is down has no vote to lose, and the newest template may be its fix. */
+function repair(state: RolloutState): RolloutStep | undefined {
+  const { set, members, verdict, missingMs } = state;
+  // It could return with its own template, but not with one that is known to fail.
+  if (verdict === 'failed' && members.some(({ pod }) => pod && isReady(pod))) return undefined;
+  const slot = outdatedSlots(state).find(
+    (one) => !isTerminating(one.pod) && isDown(one, state, verdict === 'passed'),
+  );
+  if (slot !== undefined) return { kind: 'replace', slot, isServing: false };
+  // Admission may reject the previous template.
+  const missing = members.slice(userPartition(set)).find(({ pod }) => pod === undefined);
+  const isRejected = missing && missingMs >= DOWN_AFTER_MS && hasNewTemplate(state);
+  return isRejected ? { kind: 'recreate', slot: missing } : undefined;
+}
+
+function finishReplacement(state: RolloutState): RolloutStep | undefined {
+  if (strategyOf(state.set) !== 'open') return undefined;
+  const slot = state.members
+    .slice(userPartition(state.set))
+    .find(({ pod }) => pod === undefined || (isTerminating(pod) && !isStuck(pod, state.nowMs)));
+  return slot && { kind: 'recreate', slot };
+}
+
+/**
+ * A member's own health does not count, so an unhealthy one is first, and a replacement resumes
+ * after a GitOps tool has reset the strategy.
+ */
+function updateNext(state: RolloutState): RolloutStep {
+  const { members, spare, verdict, nowMs } = state;
+  const due = dueSlots(state);
+  if (due.length === 0) return { kind: 'done' };
+  const hasSpare = viewsOf(members).some(({ voters }) => voters.includes(spare.ordinal));
+  if (hasSpare || surplusMembers(members) > 0) return wait('the surplus members have left');
+  if (verdict !== 'passed' && outdatedSlots(state).length > 0) return { kind: 'await-trial' };
+  const choices = due.map((slot) => ({ slot, obstacles: obstaclesToStopping(slot, state) }));
+  const { slot, obstacles } = choices.reduce(fewerObstacles);
+  if (obstacles.length > 0) return wait('the other members are healthy', obstacles);
+  const { pod, name } = slot;
+  if (pod && isStuck(pod, nowMs))
+    return wait(`${name} is gone`, [{ text: 'its pod is still terminating' }]);
+  if (!pod || isTerminating(pod) || !outdatedSlots(state).includes(slot))
+    return { kind: 'recreate', slot };
+  return { kind: 'replace', slot, isServing: runsMember(pod) };
+}
+
+type Choice = { readonly slot: Slot; readonly obstacles: Obstacle[] };
+
+/** On a tie, the higher ordinal, as in a StatefulSet's own rollout. */
+const fewerObstacles = (lower: Choice, higher: Choice): Choice =>
+  higher.obstacles.length <= lower.obstacles.length ? higher : lower;
+
+/** A stranded pod stays due, so that it keeps the new template if its volume is deleted. */
+function dueSlots(state: RolloutState): Slot[] {
+  const outdated = outdatedSlots(state);
+  const needsPod = ({ pod }: Slot) => pod === undefined || isStranded(schedulingFailure(pod));
+  return state.members
+    .slice(userPartition(state.set))
+    .filter((slot) => outdated.includes(slot) || (hasNewTemplate(state) && needsPod(slot)));
+}
