@@ -58,7 +58,8 @@ export async function progressReporter({
     // The timer does not keep the program running.
     while (await sleep(INTERVAL_MS, true, { ref: false })) {
       const workloads = (await observe()).filter(
-        ({ kind, metadata }) => kind !== 'Job' || !earlier.has(metadata.uid),
+        ({ kind, metadata }) =>
+          !earlier.has(metadata.uid) || (kind !== 'Job' && !metadata.labels?.['job-name']),
       );
       const jobs = runningJobs(workloads);
       const state = await gatherReconcilerState(kubectl, config.name);

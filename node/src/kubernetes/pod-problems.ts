@@ -195,9 +195,10 @@ function failedMount(
   if (status?.phase !== 'Pending' || event === undefined) return undefined;
   const { reason = '', message = '', firstTimestamp, lastTimestamp } = event;
   if (reason !== 'FailedMount' && reason !== 'FailedAttachVolume') return undefined;
-  // A trial pod does not wait for any object that the kit creates later.
-  const isTrial = metadata.labels?.['app.kubernetes.io/component'] === 'trial';
-  const isCertain = isTrial && /not found|non-existent/.test(message);
+  // These pods do not wait for any object that the kit creates later.
+  const component = metadata.labels?.['app.kubernetes.io/component'];
+  const isCheck = component === 'trial' || component === 'image-check';
+  const isCertain = isCheck && /not found|non-existent/.test(message);
   if (!isCertain && timeOf(lastTimestamp) - timeOf(firstTimestamp) < MOUNT_GRACE_MS)
     return undefined;
   return {

@@ -52,12 +52,12 @@ const isResponse = (report: Slot['report']): boolean => typeof report !== 'strin
 export function obstaclesToStopping(target: Slot, state: Observed): Obstacle[] {
   const others = state.members.filter((slot) => slot !== target);
   const obstacles = unhealthyAmong(others, state);
-  if (obstacles.length > 0 || others.length === 0) return obstacles;
+  if (obstacles.length > 0) return obstacles;
   const views = viewsOf(others);
+  const hasEtcd = state.members.some(({ pod }) => pod && runsEtcd(pod));
   if (views.length === 0) {
     const isChecked = target.pod?.metadata.annotations?.[REPLACE_FIRST] !== undefined;
-    const hasReported = viewsOf([target]).length > 0;
-    if (isChecked && !hasReported) return [];
+    if (isChecked || !hasEtcd) return [];
     return [{ text: '`kubectl binnacle takeover` has not checked the members of etcd' }];
   }
   // Only a Binnacle leader reports whether the members of etcd have caught up.

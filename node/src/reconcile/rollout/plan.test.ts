@@ -117,6 +117,7 @@ test.each([
   ['no pod is replaced while members move', ['crashed', '', ''], { change: 'relocate' }, 'hold'],
   ['a single member is updated', [''], {}, 'replace 0'],
   ['etcd waits for the takeover', ['etcd', 'etcd', 'etcd'], {}, 'hold'],
+  ['also with one member', ['etcd'], {}, 'hold'],
   ['which names the first pod', ['etcd', 'etcd first', 'etcd'], {}, 'replace 1'],
   ['if the others are ready', ['etcd unready', 'etcd first', 'etcd'], {}, 'hold'],
   ['etcd is not stopped while it leads', ['etcd', 'new', 'etcd leader'], {}, 'hold'],
