@@ -130,12 +130,36 @@ tls:
     keyAlgorithm: ECDSA
   # Settings for issuer: provided.
   provided:
-    # Secret with tls.crt, tls.key and ca.crt for the client port.
+    # Secret with the certificate, key and CA for the client port.
     serverSecret: ""
-    # Secret with tls.crt, tls.key and ca.crt for peer connections; the CN must be <name>-peer.
+    # Secret with the certificate, key and CA for peer connections; the CN must be <name>-peer.
     peerSecret: ""
-    # Secret with tls.crt, tls.key and ca.crt for clients, used by the jobs.
+    # Secret with the certificate, key and CA for clients, used by the jobs.
     clientSecret: ""
+    # Names of the entries in the role's Secret.
+    serverKeys:
+      # Key of the certificate.
+      certificate: tls.crt
+      # Key of the private key.
+      key: tls.key
+      # Key of the CA bundle.
+      ca: ca.crt
+    # Names of the entries in the role's Secret.
+    peerKeys:
+      # Key of the certificate.
+      certificate: tls.crt
+      # Key of the private key.
+      key: tls.key
+      # Key of the CA bundle.
+      ca: ca.crt
+    # Names of the entries in the role's Secret.
+    clientKeys:
+      # Key of the certificate.
+      certificate: tls.crt
+      # Key of the private key.
+      key: tls.key
+      # Key of the CA bundle.
+      ca: ca.crt
   # Further CAs that members and clients trust, such as a trust-manager bundle. Members accept
   # client certificates from all of them.
   trustBundle:
@@ -211,6 +235,8 @@ service:
   # nodePort:
   # Client CIDR ranges that the load balancer allows.
   loadBalancerSourceRanges: []
+  # Address to request for the load balancer. Some providers use an annotation instead.
+  # loadBalancerIP:
   # Load balancer implementation. If unset, the default is used. Cannot be changed after the load
   # balancer is created.
   # loadBalancerClass:
@@ -606,6 +632,9 @@ commonLabels: {}
 
 # Additional annotations for all resources. For pods, use podAnnotations.
 commonAnnotations: {}
+
+# Additional labels for member pods only. Changing them restarts the members.
+podLabels: {}
 
 # Annotations for all pods, for example to configure a service mesh.
 podAnnotations: {}

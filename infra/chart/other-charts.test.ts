@@ -23,7 +23,7 @@ const BITNAMI = `
   initialClusterToken kubeVersion lifecycleHooks livenessProbe
   logLevel maxProcs metrics namespaceOverride nodeAffinityPreset
   nodeSelector pdb persistence
-  persistentVolumeClaimRetentionPolicy podAffinityPreset podAntiAffinityPreset podLabels
+  persistentVolumeClaimRetentionPolicy podAffinityPreset podAntiAffinityPreset
   podManagementPolicy preUpgradeJob priorityClassName readinessProbe
   replicaCount resourcesPreset runtimeClassName schedulerName
   shareProcessNamespace startFromSnapshot startupProbe
@@ -36,7 +36,7 @@ const BITNAMI = `
   podSecurityContext.supplementalGroups podSecurityContext.sysctls
   service.clientPortNameOverride service.clusterIP service.enabled
   service.externalIPs service.extraPorts service.headless
-  service.loadBalancerIP service.metricsPortNameOverride
+  service.metricsPortNameOverride
   service.nodePorts service.peerPortNameOverride service.ports
   service.sessionAffinity service.sessionAffinityConfig
   serviceAccount.automountServiceAccountToken serviceAccount.create

@@ -82,6 +82,8 @@ export interface ClusterArgs {
   commonLabels?: Input<{ [key: string]: Input<string> }>;
   /** Additional annotations for all resources. For pods, use podAnnotations. */
   commonAnnotations?: Input<{ [key: string]: Input<string> }>;
+  /** Additional labels for member pods only. Changing them restarts the members. */
+  podLabels?: Input<{ [key: string]: Input<string> }>;
   /** Annotations for all pods, for example to configure a service mesh. */
   podAnnotations?: Input<{ [key: string]: Input<string> }>;
   /** ServiceAccounts for members and jobs. */
@@ -341,12 +343,28 @@ export type KeyAlgorithm = (typeof KeyAlgorithm)[keyof typeof KeyAlgorithm];
 
 /** Settings for issuer: provided. */
 export interface ProvidedArgs {
-  /** Secret with tls.crt, tls.key and ca.crt for the client port. */
+  /** Secret with the certificate, key and CA for the client port. */
   serverSecret?: Input<string>;
-  /** Secret with tls.crt, tls.key and ca.crt for peer connections; the CN must be <name>-peer. */
+  /** Secret with the certificate, key and CA for peer connections; the CN must be <name>-peer. */
   peerSecret?: Input<string>;
-  /** Secret with tls.crt, tls.key and ca.crt for clients, used by the jobs. */
+  /** Secret with the certificate, key and CA for clients, used by the jobs. */
   clientSecret?: Input<string>;
+  /** Names of the entries in the role's Secret. */
+  serverKeys?: ProvidedKeysArgs;
+  /** Names of the entries in the role's Secret. */
+  peerKeys?: ProvidedKeysArgs;
+  /** Names of the entries in the role's Secret. */
+  clientKeys?: ProvidedKeysArgs;
+}
+
+/** Names of the entries in the role's Secret. */
+export interface ProvidedKeysArgs {
+  /** Key of the certificate. Default: tls.crt. */
+  certificate?: Input<string>;
+  /** Key of the private key. Default: tls.key. */
+  key?: Input<string>;
+  /** Key of the CA bundle. Default: ca.crt. */
+  ca?: Input<string>;
 }
 
 /**
@@ -595,6 +613,8 @@ export interface ServiceArgs {
   nodePort?: Input<number>;
   /** Client CIDR ranges that the load balancer allows. */
   loadBalancerSourceRanges?: Input<Input<string>[]>;
+  /** Address to request for the load balancer. Some providers use an annotation instead. */
+  loadBalancerIP?: Input<string>;
   /**
    * Load balancer implementation. If unset, the default is used. Cannot be changed after the
    * load balancer is created.

@@ -1,5 +1,6 @@
 // RBAC for members, the reconciler and the backup job. Each gets only the verbs it uses,
 // restricted by resource name where Kubernetes allows it.
+import { providedSecrets } from '../../node/src/cluster-config/provided-secrets.ts';
 import { issuedSecretName, reissuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
 import { trialPodName } from '../../node/src/kubernetes/rollout-fields.ts';
 import { SPARE_ORDINAL, claimOfPod } from '../../node/src/kubernetes/volume-marks.ts';
@@ -101,10 +102,8 @@ function issuerRules(setup: ClusterSetup): PolicyRule[] {
   const { name: bundle, kind } = tls.trustBundle;
   const rules =
     bundle === '' ? [] : [rule('', `${kind.toLowerCase()}s`, ['get', 'watch'], [bundle])];
-  if (hasProvidedSecrets(tls)) {
-    const { serverSecret, peerSecret, clientSecret } = tls.provided;
-    rules.push(rule('', 'secrets', ['get', 'watch'], [serverSecret, peerSecret, clientSecret]));
-  }
+  if (hasProvidedSecrets(tls))
+    rules.push(rule('', 'secrets', ['get', 'watch'], providedSecrets(tls.provided)));
   if (tls.issuer !== 'cert-manager') return rules;
   const clients = clientEntries(setup.config).map(([client]) => client);
   const deployed = clients.map((client) => issuedSecretName(name, client));

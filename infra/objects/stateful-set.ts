@@ -90,7 +90,7 @@ function reloaderExclusions(setup: ClusterSetup): Record<string, string> {
 }
 
 export const memberTemplate = (setup: ClusterSetup): PodTemplate =>
-  podTemplate(setup, 'member', memberSpec(setup));
+  podTemplate(setup, 'member', memberSpec(setup), { labels: setup.config.podLabels });
 
 /** Each pod template has its own gate, which is created unready. */
 export const rolloutGateName = (setup: ClusterSetup): string =>

@@ -10,7 +10,12 @@
 {{- define "binnacle.hasProvidedSecrets" -}}
 {{- if and
       (eq .Values.tls.issuer "provided")
-      (not (has "" (values .Values.tls.provided))) }}true{{ end }}
+      (not (has "" (include "binnacle.providedSecrets" . | fromJsonArray))) }}true{{ end }}
+{{- end }}
+
+{{- /* The names of the user's Secrets, one for each role, as JSON. */}}
+{{- define "binnacle.providedSecrets" -}}
+{{- with .Values.tls.provided }}{{ list .serverSecret .peerSecret .clientSecret | toJson }}{{ end }}
 {{- end }}
 
 {{- /*

@@ -59,6 +59,13 @@ node/src/cluster-config/checks.ts.
       "the name %s must contain only lowercase letters, digits and dashes, such as binnacle; set fullnameOverride"
       $name) }}
 {{- end }}
+{{- range list "component" "instance" "name" }}
+{{- if hasKey $.Values.podLabels (printf "app.kubernetes.io/%s" .) }}
+{{- $found = append $found (printf
+      "podLabels: app.kubernetes.io/%s is in the selector of the StatefulSet and the Services, and cannot be changed; remove it"
+      .) }}
+{{- end }}
+{{- end }}
 {{- $spare := div (sub .Values.members 1) 2 | max 1 }}
 {{- $budget := .Values.disruptionBudget }}
 {{- if and $budget.enabled (gt (int $budget.maxUnavailable) (int $spare)) }}

@@ -136,7 +136,7 @@ Non-empty if two valid permissions share a key. UTF-8 has no byte 0xff, so it en
 {{- $root := first . }}
 {{- $secret := (last .).secret }}
 {{- $name := include "binnacle.fullname" $root }}
-{{- $own := values $root.Values.tls.provided }}
+{{- $own := include "binnacle.providedSecrets" $root | fromJsonArray }}
 {{- range list
       "ca" "server-tls" "peer-tls" "client-tls" "login" "clients"
       "server-issued" "peer-issued" "client-issued" "probe-issued"

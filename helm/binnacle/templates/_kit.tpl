@@ -5,6 +5,10 @@ jobSettingsOf in node/src/cluster-config/job-settings.ts.
 {{- define "binnacle.kit" -}}
 {{- $kit := dict }}
 {{- include "binnacle.select" (list $kit .Values (.Files.Get "files/job-keys.json" | fromJson)) }}
+{{- $usualKeys := dict "certificate" "tls.crt" "key" "tls.key" "ca" "ca.crt" }}
+{{- range $key, $value := $kit.tls.provided }}
+{{- if deepEqual $value $usualKeys }}{{ $_ := unset $kit.tls.provided $key }}{{ end }}
+{{- end }}
 {{- $installer := dict
       "name" (include "binnacle.fullname" .)
       "namespace" .Release.Namespace

@@ -81,7 +81,7 @@ The name of a TLS Secret that pods mount. The reconciler writes it, so it must n
 {{- $prefix := printf "%s-%s" (include "binnacle.fullname" $root) (index . 1) }}
 {{- $isTaken := and
       (eq $tls.issuer "provided")
-      (has (printf "%s-tls" $prefix) (values $tls.provided)) }}
+      (has (printf "%s-tls" $prefix) (include "binnacle.providedSecrets" $root | fromJsonArray)) }}
 {{- printf "%s-%s" $prefix (ternary "active" "tls" $isTaken) }}
 {{- end }}
 

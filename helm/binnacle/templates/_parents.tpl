@@ -162,7 +162,8 @@ them for Service types that they do not apply to.
 {{- $service := .Values.service | default dict }}
 {{- $type := $service.type | default "ClusterIP" }}
 {{- $rules := (.Files.Get "files/rules.json" | fromJson).properties.service.properties }}
-{{- range list "externalTrafficPolicy" "loadBalancerClass" "loadBalancerSourceRanges" }}
+{{- range list
+      "externalTrafficPolicy" "loadBalancerClass" "loadBalancerIP" "loadBalancerSourceRanges" }}
 {{- $isUnused := not (has $type (get $rules .).forTypes) }}
 {{- if and (get $service .) $isUnused }}
 {{- include "binnacle.warn" (list $ (printf "service.%s: has no effect with type: %s" . $type)) }}

@@ -2,7 +2,7 @@
 {{- define "binnacle.memberPod" -}}
 {{- $name := include "binnacle.fullname" . -}}
 metadata:
-  {{- include "binnacle.podMetadata" (list . "member") | nindent 2 }}
+  {{- include "binnacle.podMetadata" (list . "member" (deepCopy .Values.podLabels)) | nindent 2 }}
 spec:
   {{- include "binnacle.podSpec" (list . $name) | nindent 2 }}
   # Time for a member to leave the cluster or transfer leadership before it exits.

@@ -58,6 +58,8 @@ export const CONTRADICTIONS: readonly Values[] = [
   { resources: { requests: { cpu: '2' }, limits: { cpu: '1500m' } } },
   { reconcile: { resources: { requests: { memory: '1Gi' } } } },
   { service: { nodePort: 30000 } },
+  { podLabels: { 'app.kubernetes.io/name': 'etcd', 'app.kubernetes.io/component': 'etcd' } },
+  { service: { loadBalancerIP: '10.0.0.5' } },
   { service: { loadBalancerSourceRanges: ['10.0.0.0/8'] } },
   { service: { externalTrafficPolicy: 'Local' } },
   { extraFlags: ['--heartbeat-interval=200', '--data-dir=/x', '--initial-cluster=x'] },

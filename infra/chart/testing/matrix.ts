@@ -178,6 +178,18 @@ const SINGLE: readonly Input[] = [
   { tls: { trustBundle: { name: 'company-cas' } } },
   { tls: { issuer: 'cert-manager', trustBundle: { name: 'cas', kind: 'Secret', key: 'all.pem' } } },
   { tls: { issuer: 'provided', provided: { ...secrets, peerSecret: 'binnacle-peer-tls' } } },
+  {
+    tls: {
+      issuer: 'provided',
+      provided: {
+        ...{ serverSecret: 'certs', peerSecret: 'certs', clientSecret: 'certs' },
+        serverKeys: { certificate: 'cert.pem', key: 'key.pem', ca: 'ca.pem' },
+        peerKeys: { certificate: 'peer.pem', key: 'peer-key.pem', ca: 'peer-ca.pem' },
+        clientKeys: { certificate: 'client.pem', key: 'client-key.pem', ca: 'ca.pem' },
+      },
+    },
+  },
+  { tls: { issuer: 'provided', provided: { ...secrets, peerKeys: { key: 'key.pem' } } } },
   { tls: { issuer: 'provided', mode: 'plain', provided: { serverSecret: 'web-tls' } } },
   {
     tls: {
@@ -224,6 +236,7 @@ const SINGLE: readonly Input[] = [
   {
     service: {
       type: 'LoadBalancer',
+      loadBalancerIP: '10.0.0.5',
       loadBalancerClass: 'service.k8s.aws/nlb',
       externalTrafficPolicy: 'Local',
       ipFamilyPolicy: 'PreferDualStack',
@@ -272,6 +285,7 @@ const SINGLE: readonly Input[] = [
     service: { annotations: { owner: 'network' } },
   },
   {
+    podLabels: { team: 'members', app: 'etcd', empty: '' },
     podAnnotations: { 'sidecar.istio.io/inject': 'false' },
     serviceAccount: {
       annotations: { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::1:role/backup' },

@@ -25,6 +25,10 @@ export const commonAnnotations = annotations()
   .default({})
   .describe('Additional annotations for all resources. For pods, use podAnnotations.');
 
+export const podLabels = labels()
+  .default({})
+  .describe('Additional labels for member pods only. Changing them restarts the members.');
+
 export const podAnnotations = annotations()
   .default({})
   .describe('Annotations for all pods, for example to configure a service mesh.');

@@ -14,6 +14,8 @@ import { memberResources, quotaSteps } from './sizing.ts';
 import { retentionProblem } from './store.ts';
 import { misspeltFields, unknownFieldWarnings } from './unknown-fields.ts';
 
+const SELECTOR_LABELS = ['component', 'instance', 'name'].map((key) => `app.kubernetes.io/${key}`);
+
 /** Flags that the kit sets or that would break its assumptions. */
 export const OWN_FLAGS: ReadonlySet<string> = new Set([
   'name',
@@ -90,6 +92,13 @@ export function contradictions(config: ClusterConfig, namespace = ''): Finding[]
   return [
     ...when(clash !== '', 'local.peerPort', clash),
     ...when(retention !== '', 'autoCompaction.retention', retention),
+    ...SELECTOR_LABELS.flatMap((label) =>
+      when(
+        label in config.podLabels,
+        'podLabels',
+        `${label} is in the selector of the StatefulSet and the Services, and cannot be changed; remove it`,
+      ),
+    ),
     ...when(
       budget.enabled && budget.maxUnavailable > Math.max(1, spare),
       'disruptionBudget.maxUnavailable',

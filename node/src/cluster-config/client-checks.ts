@@ -7,6 +7,7 @@ import {
   type KitPermission,
 } from '../kubernetes/kit-clients.ts';
 import { when, type KeyProblem } from './backup-checks.ts';
+import { providedSecrets } from './provided-secrets.ts';
 import type { ClusterConfig } from './shape.ts';
 import { kitClientsOf } from './clients.ts';
 
@@ -150,7 +151,7 @@ function secretProblems(config: ClusterConfig, { secret }: KitClient): KeyProble
   const own = [
     `${name}-probe-issued`,
     ...suffixes.map((suffix) => `${name}-${suffix}`),
-    ...Object.values(tls.provided),
+    ...providedSecrets(tls.provided),
     ...Object.keys(clients).map((client) => issuedSecretName(name, client)),
     ...Object.keys(clients).map((client) => reissuedSecretName(name, client)),
   ];

@@ -6,6 +6,7 @@ import {
   flag,
   labels,
   objectName,
+  secretKey,
   section,
   structural,
   text,
@@ -14,7 +15,6 @@ import {
 import { quantityValue } from './quantity.ts';
 
 const NAMESPACE = /^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)?$/;
-const SECRET_KEY = /^\.?[\w-][\w.-]{0,251}$/;
 const BYTES = /^[1-9]\d{0,5}(Ki|Mi|Gi|k|M|G)B?$|^[1-9]\d{0,14}$/;
 const MAX_COUNT = 1_000_000_000;
 
@@ -56,12 +56,6 @@ const limits = section({
       'Bytes, including history, under each prefix that the client can write. Set autoCompaction too.',
     ),
 }).meta({ argsName: 'ClientLimits' });
-
-const secretKey = (name: string, of: string) =>
-  text(`a Secret key, such as ${name}`)
-    .regex(SECRET_KEY, { error: 'must contain only letters, digits, dots, dashes and underscores' })
-    .default(name)
-    .describe(`Key of ${of}.`);
 
 const secretKeys = section({
   ca: secretKey('ca.crt', 'the CA bundle'),

@@ -111,6 +111,14 @@ export const labels = () =>
     })
     .meta({ propertyNames: { ...pattern(LABEL_KEY), said: { text: LABEL_KEYS } } });
 
+const SECRET_KEY = /^\.?[\w-][\w.-]{0,251}$/;
+
+export const secretKey = (name: string, of: string) =>
+  text(`a Secret key, such as ${name}`)
+    .regex(SECRET_KEY, { error: 'must contain only letters, digits, dots, dashes and underscores' })
+    .default(name)
+    .describe(`Key of ${of}.`);
+
 /** An object that is passed to Kubernetes unchanged. List its key in verbatim-keys.ts. */
 export const verbatim = (what: string) =>
   z.record(z.string(), z.unknown(), { error: `must be ${what}` });

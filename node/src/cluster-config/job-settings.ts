@@ -1,6 +1,7 @@
 // The content of kit.json: the settings that jobs read, and the facts that only the installer knows.
 import { z } from 'zod';
 import { text } from './fields.ts';
+import { withoutUsualKeys } from './provided-secrets.ts';
 import { clusterShape, type ClusterConfig } from './shape.ts';
 
 const { members, stopped, storage, tls, backup, bootstrap, clients } = clusterShape.shape;
@@ -108,7 +109,8 @@ export function withJobKeys<T>(value: T): T {
 
 /** What an installer writes to kit.json. Mirrors binnacle.kit in the chart. */
 export function jobSettingsOf(config: ClusterConfig, facts: Installer) {
-  const selected = withJobKeys({ ...config, installer: facts });
+  const tls = { ...config.tls, provided: withoutUsualKeys(config.tls.provided) };
+  const selected = withJobKeys({ ...config, tls, installer: facts });
   const { enabled, verify } = config.backup;
   if (enabled) return selected;
   // `verify` also decides whether bootstrap.from accepts an unverified backup.

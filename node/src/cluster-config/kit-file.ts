@@ -5,6 +5,7 @@ import { withoutEmpty } from '../kubernetes/without-empty.ts';
 import { hasClients, kitClientsOf } from './clients.ts';
 import { destinationOf } from './destination.ts';
 import { withJobKeys, type JobSettings } from './job-settings.ts';
+import { providedSecrets, withoutUsualKeys } from './provided-secrets.ts';
 import { hasSecondary, secondaryOf } from './secondary.ts';
 import type { ClusterConfig } from './shape.ts';
 
@@ -50,12 +51,12 @@ function storageOf({ storage, installer }: JobSettings): KitFile['storage'] {
 
 /** Without TLS, their names are optional. */
 export const hasProvidedSecrets = ({ issuer, provided }: Tls): boolean =>
-  issuer === 'provided' && !Object.values(provided).includes('');
+  issuer === 'provided' && !providedSecrets(provided).includes('');
 
 /** The reconciler writes the Secrets that pods mount, so they must not be the user's. */
 export function mountedSecret(name: string, { issuer, provided }: Tls, role: string): string {
   const usual = `${name}-${role}-tls`;
-  const isTaken = issuer === 'provided' && Object.values(provided).includes(usual);
+  const isTaken = issuer === 'provided' && providedSecrets(provided).includes(usual);
   return isTaken ? `${name}-${role}-active` : usual;
 }
 
@@ -69,7 +70,7 @@ function tlsOf(name: string, tls: Tls): KitTls {
     peerSecret: mountedSecret(name, tls, 'peer'),
     clientSecret: mountedSecret(name, tls, 'client'),
     ...(usesCertManager && { certManager }),
-    ...(hasProvidedSecrets(tls) && { provided }),
+    ...(hasProvidedSecrets(tls) && { provided: withoutUsualKeys(provided) }),
     ...(trustBundle.name !== '' && { trustBundle }),
   };
 }

@@ -39,6 +39,13 @@ export const service = section({
     .default([])
     .meta(forTypes('LoadBalancer'))
     .describe('Client CIDR ranges that the load balancer allows.'),
+  loadBalancerIP: text('an IP address, such as 10.0.0.5')
+    .regex(/^[0-9a-fA-F]*[.:][0-9a-fA-F.:]+$/, { error: 'must be an IP address, such as 10.0.0.5' })
+    .optional()
+    .meta(forTypes('LoadBalancer'))
+    .describe(
+      'Address to request for the load balancer. Some providers use an annotation instead.',
+    ),
   loadBalancerClass: text('a load balancer class')
     .min(1, { error: 'must be a load balancer class, such as service.k8s.aws/nlb' })
     .optional()

@@ -1,5 +1,8 @@
 // Keys from other etcd charts, mainly Bitnami's, and their equivalents here.
 // docs/tasks/migrate-from-bitnami.md explains how to migrate the data.
+import { VALUE_TARGETS } from './bitnami-keys.ts';
+
+export { VALUE_TARGETS, isBitnamiValue } from './bitnami-keys.ts';
 
 const all = (keys: readonly string[], advice: string): Readonly<Record<string, string>> =>
   Object.fromEntries(keys.map((key) => [key, advice]));
@@ -63,7 +66,6 @@ export const OTHER_CHARTS: Readonly<Record<string, string>> = {
       'service.externalIPs',
       'service.extraPorts',
       'service.headless',
-      'service.loadBalancerIP',
       'service.metricsPortNameOverride',
       'service.peerPortNameOverride',
       'service.sessionAffinity',
@@ -98,11 +100,10 @@ export const OTHER_CHARTS: Readonly<Record<string, string>> = {
     ['httpRoute', 'ingress'],
     'use service.type: LoadBalancer, or add your own route in extraDeploy',
   ),
+  ...Object.fromEntries(Object.entries(VALUE_TARGETS).map(([key, own]) => [key, `use ${own}`])),
   affinity: 'use placement.affinity',
   args: 'use extraFlags',
   auth: 'use tls.mode: mutual, server or plain; users and roles are part of the data and are preserved',
-  autoCompactionMode: 'use autoCompaction.mode',
-  autoCompactionRetention: 'use autoCompaction.retention',
   autoscaling: 'use members',
   configuration: 'use extraFlags',
   containerPorts: 'remove it; the client port is 2379 and the peer port is 2380',
@@ -128,13 +129,11 @@ export const OTHER_CHARTS: Readonly<Record<string, string>> = {
   persistentVolumeClaimRetentionPolicy: 'remove it; volumes are always retained',
   podAffinityPreset: 'remove it, or use placement.affinity',
   podAntiAffinityPreset: 'use placement.topologyKey and placement.whenUnsatisfiable',
-  podLabels: 'use commonLabels',
   podManagementPolicy: 'remove it; members always start in parallel',
   preUpgrade: 'remove it; members join and leave automatically',
   preUpgradeJob: 'remove it; members join and leave automatically',
   priorityClassName: 'use placement.priorityClassName',
   removeMemberOnContainerTermination: 'remove it; members join and leave automatically',
-  replicaCount: 'use members',
   replicas: 'use members',
   statefulset: 'use members',
   resourcesPreset: 'use resources',
@@ -190,17 +189,13 @@ export const PARENT_VALUES = {
     'auth.rbac.create',
     'auth.rbac.enabled',
     'auth.tls.enabled',
-    'autoCompactionMode',
-    'autoCompactionRetention',
     // The entries of extraEnvVars are honored or listed one by one.
     'extraEnvVars',
     'persistence.enabled',
-    'persistence.size',
-    'persistence.storageClass',
-    'replicaCount',
     'service.port',
     'service.ports.client',
-  ],
+    ...Object.keys(VALUE_TARGETS),
+  ].sort(),
   ignored: {
     ...all(
       ['auth.client.existingSecret', 'auth.peer.existingSecret', 'auth.tls.existingSecret'],
@@ -217,7 +212,7 @@ export const PARENT_VALUES = {
         'auth.tls.certFilename',
         'auth.tls.certKeyFilename',
       ],
-      'use tls.provided, whose Secrets have the keys tls.crt, tls.key and ca.crt',
+      'use tls.provided.serverKeys, peerKeys and clientKeys',
     ),
     ...all(
       ['auth.client.useAutoTLS', 'auth.peer.useAutoTLS'],

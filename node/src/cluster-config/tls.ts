@@ -1,5 +1,6 @@
 // TLS mode and certificate settings.
 import { z } from 'zod';
+import { USUAL_TLS_KEYS } from '../kubernetes/tls-keys.ts';
 import { schedule } from './cron.ts';
 import {
   choice,
@@ -7,6 +8,7 @@ import {
   flag,
   lifetimeDays,
   objectName,
+  secretKey,
   section,
   structural,
   subjectName,
@@ -62,12 +64,23 @@ const certManager = section({
 const secretName = (of: string) =>
   objectName('the name of a Secret')
     .default('')
-    .describe(`Secret with tls.crt, tls.key and ca.crt ${of}.`);
+    .describe(`Secret with the certificate, key and CA ${of}.`);
+
+const entryNames = section({
+  certificate: secretKey(USUAL_TLS_KEYS.certificate, 'the certificate'),
+  key: secretKey(USUAL_TLS_KEYS.key, 'the private key'),
+  ca: secretKey(USUAL_TLS_KEYS.ca, 'the CA bundle'),
+}).meta({ argsName: 'ProvidedKeys' });
+
+const entries = entryNames.prefault({}).describe("Names of the entries in the role's Secret.");
 
 const provided = section({
   serverSecret: secretName('for the client port'),
   peerSecret: secretName('for peer connections; the CN must be <name>-peer'),
   clientSecret: secretName('for clients, used by the jobs'),
+  serverKeys: entries,
+  peerKeys: entries,
+  clientKeys: entries,
 });
 
 const trustBundle = section({

@@ -30,3 +30,4 @@ export * from './types.ts';
 export * from './volume-marks.ts';
 export * from './volume-placement.ts';
 export * from './generations.ts';
+export { USUAL_TLS_KEYS, type TlsKeys } from './tls-keys.ts';

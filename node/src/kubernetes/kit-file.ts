@@ -2,8 +2,12 @@
 // <name>-config ConfigMap. The schema of cluster-config describes each setting.
 import type { KitClient } from './kit-clients.ts';
 import type { KitDestination } from './kit-destination.ts';
+import type { TlsKeys } from './tls-keys.ts';
 
 type TlsSecrets = Readonly<Record<'serverSecret' | 'peerSecret' | 'clientSecret', string>>;
+
+/** Absent for a Secret whose entries have the usual names. */
+type ProvidedKeys = Readonly<Partial<Record<'serverKeys' | 'peerKeys' | 'clientKeys', TlsKeys>>>;
 
 /** Its Secrets are those that members and clients mount. Only the reconciler writes them. */
 export interface KitTls extends TlsSecrets {
@@ -18,7 +22,7 @@ export interface KitTls extends TlsSecrets {
   /** Set with that issuer. `issuerName` is '' if the kit asks cert-manager for a CA. */
   readonly certManager?: { readonly issuerName: string; readonly issuerKind: string };
   /** Set with that issuer, unless the mode is plain and the user has named no Secrets. */
-  readonly provided?: TlsSecrets;
+  readonly provided?: TlsSecrets & ProvidedKeys;
   readonly trustBundle?: {
     readonly kind: 'ConfigMap' | 'Secret';
     readonly name: string;

@@ -1,6 +1,13 @@
 // Object names and certificate specifications of a release.
 import { peerCommonName } from '../base/index.ts';
-import { claimOfPod, peerNames, serverNames, type KitFile } from '../kubernetes/index.ts';
+import {
+  USUAL_TLS_KEYS,
+  claimOfPod,
+  peerNames,
+  serverNames,
+  type KitFile,
+  type TlsKeys,
+} from '../kubernetes/index.ts';
 import type { WantedLeaf } from '../pki/index.ts';
 
 /** `server` is presented to clients, `peer` to other members, and `client` by users. */
@@ -23,6 +30,10 @@ export const secretNames = ({ tls }: KitFile): Record<Role, string> =>
 /** The Secrets that cert-manager or the user supply, and that the reconciler copies from. */
 export const sourceNames = ({ name, tls }: KitFile): Record<Role, string> =>
   byRole((role) => tls.provided?.[`${role}Secret`] ?? `${name}-${role}-issued`);
+
+/** The names of the entries in the role's source Secret. */
+export const sourceKeys = ({ tls }: KitFile, role: Role): TlsKeys =>
+  tls.provided?.[`${role}Keys`] ?? USUAL_TLS_KEYS;
 
 /**
  * The Secret of the probe certificate. cert-manager reissues it in each run of the reconciler,

@@ -3,6 +3,7 @@ import {
   CONFIG_MAPS,
   SECRETS,
   STATEFUL_SETS,
+  USUAL_TLS_KEYS,
   awaitsRestore,
   configurationId,
   parseRecord,
@@ -28,6 +29,7 @@ import {
   probeSecret,
   recordConfigMap,
   secretNames,
+  sourceKeys,
   sourceNames,
 } from './names.ts';
 import { mergePolicies, parsePolicy, targetPolicy, writePolicy, type Policy } from './policy.ts';
@@ -129,7 +131,9 @@ export async function observe(api: Api, kit: KitFile, now: Date): Promise<Snapsh
       leaves,
       authority: authority && parseAuthority(textsOf(authority)),
       caCopy: caCopyIn(secrets.get(caCopySecret(kit))),
-      sources: byRole((role) => leafIn(sourceNames(kit)[role])),
+      sources: byRole((role) =>
+        storedLeaf(secrets.get(sourceNames(kit)[role]), sourceKeys(kit, role)),
+      ),
       probe: leafIn(probeSecret(kit)),
       trustBundle,
     },
@@ -186,7 +190,10 @@ export function isPlaceholder(record: ConfigMap): boolean {
   }
 }
 
-export function storedLeaf(secret: Secret | undefined): StoredLeaf | undefined {
+export function storedLeaf(
+  secret: Secret | undefined,
+  keys = USUAL_TLS_KEYS,
+): StoredLeaf | undefined {
   if (secret === undefined) return undefined;
   const texts = textsOf(secret);
   const at = writtenAt(secret);
@@ -195,11 +202,11 @@ export function storedLeaf(secret: Secret | undefined): StoredLeaf | undefined {
   const serial = Number(annotations[SERIAL]);
   const issuer = annotations['cert-manager.io/issuer-name'];
   const kind = annotations['cert-manager.io/issuer-kind'] || 'Issuer';
-  const [certificate, links] = splitLinks(texts['tls.crt'] ?? '');
+  const [certificate, links] = splitLinks(texts[keys.certificate] ?? '');
   return {
-    pair: { certificate, key: texts['tls.key'] ?? '' },
+    pair: { certificate, key: texts[keys.key] ?? '' },
     ...(links !== '' && { links }),
-    bundle: texts['ca.crt'] ?? '',
+    bundle: texts[keys.ca] ?? '',
     ...(at !== undefined && { writtenAt: at }),
     ...(Number.isSafeInteger(generation) && { generation }),
     ...(Number.isSafeInteger(serial) && { serial }),

@@ -4,7 +4,7 @@ import type { KitFile } from '../../kubernetes/index.ts';
 import { present } from '../../base/index.ts';
 import { newestCopies, readableCertificates, type StoredLeaf } from '../certificates.ts';
 import { anchorsOf, chainsTo, problemOf } from '../checks.ts';
-import { ROLES, byRole, secretNames, sourceNames, type Role } from '../names.ts';
+import { ROLES, byRole, secretNames, sourceKeys, sourceNames, type Role } from '../names.ts';
 import type { Action, Observed, PlanInput } from '../step.ts';
 import { signerOf } from '../trust.ts';
 import { requiredLeaf } from './flaws.ts';
@@ -25,7 +25,11 @@ export function providedOffer(input: PlanInput): Offer | Action {
  */
 export function providedProblem(kit: KitFile, role: Role, observed: Observed, now: Date) {
   const wanted = { ...requiredLeaf(kit, role), commonName: '', subjectNames: [] };
-  return problemOf(sourceOf(observed, role), wanted, now);
+  const { certificate, key, ca } = sourceKeys(kit, role);
+  const entries: Record<string, string> = { 'tls.crt': certificate, 'tls.key': key, 'ca.crt': ca };
+  // The checks are shared with the mounted Secrets, and name their entries.
+  const problem = problemOf(sourceOf(observed, role), wanted, now);
+  return problem?.replace(/\b(tls\.crt|tls\.key|ca\.crt)\b/g, (usual) => entries[usual] ?? usual);
 }
 
 function sourceOf(observed: Observed, role: Role): StoredLeaf | undefined {
