@@ -7,7 +7,14 @@ import {
   type AuthStore,
   type Identity,
 } from '../auth/index.ts';
-import { EtcdError, SharedBudget, holderOf, type CallContext } from '../base/index.ts';
+import {
+  EtcdError,
+  GrpcStatus,
+  SharedBudget,
+  StatusError,
+  holderOf,
+  type CallContext,
+} from '../base/index.ts';
 
 /** Self-contained tokens that carry a signed identity. */
 export interface SignedTokens {
@@ -58,6 +65,8 @@ export class AccessControl {
   readonly auth: AuthStore;
   readonly signedTokens: SignedTokens | undefined;
   readonly suspension: Suspension | undefined;
+  /** The setting, if any, that forbids serving clients while authentication is disabled. */
+  requiredBy: string | undefined;
   private readonly deps: AccessDeps;
   private readonly awaitedTokens = new SharedBudget(MAX_AWAITED_TOKENS);
 
@@ -73,8 +82,26 @@ export class AccessControl {
     return this.auth.isEnabled;
   }
 
-  /** @throws StatusError if the caller is suspended. A login is checked by its handler */
+  /** Whether no client may be served, because authentication is required but disabled. */
+  get awaitsAuthentication(): boolean {
+    return this.requiredBy !== undefined && !this.isEnabled;
+  }
+
+  /**
+   * @throws StatusError if the caller is suspended, or the call conflicts with `requiredBy`. The
+   * suspension of a login is checked by its handler
+   */
   checkCaller(call: CallContext): void {
+    if (this.awaitsAuthentication)
+      throw new StatusError(
+        GrpcStatus.Unavailable,
+        `access is suspended: authentication is disabled although ${this.requiredBy} is set; it resumes when the member has enabled it again`,
+      );
+    if (this.requiredBy !== undefined && call.path === '/etcdserverpb.Auth/AuthDisable')
+      throw new StatusError(
+        GrpcStatus.FailedPrecondition,
+        `cannot disable authentication, because ${this.requiredBy} is set; restart every member without it first`,
+      );
     if (call.path !== '/etcdserverpb.Auth/Authenticate')
       this.suspension?.check(call.certificateCommonName, tokenOf(call));
   }

@@ -16,6 +16,8 @@ export function mayStillWatch(
   user: string,
   { key, end }: Pick<WatchOptions, 'key' | 'end'>,
 ): boolean {
+  // Otherwise a stream that is already open could add an anonymous watch, and keep it.
+  if (access.awaitsAuthentication) return false;
   const name = user || access.certificateUser(call)?.username;
   if (name === undefined) return !(access.isEnabled && access.auth.isManaged);
   const rangeEnd =

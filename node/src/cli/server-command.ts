@@ -51,7 +51,6 @@ const RESTART_LOOP_SECONDS = 60;
 export interface ServerHooks {
   /** Replaces the process's variables as a source of flags. */
   readonly environment?: FlagSource['environment'];
-  readonly beforeStart?: (config: ServerConfig) => Promise<void>;
   readonly beforeServing?: StartExtras['beforeServing'];
 }
 
@@ -145,7 +144,7 @@ async function startIn(
   config: ServerConfig,
   logger: RootLogger,
   lifecycle: ProcessLifecycle,
-  { beforeStart, beforeServing }: ServerHooks,
+  { beforeServing }: ServerHooks,
 ): Promise<{ stop(): Promise<void> }> {
   const onFatal = (error: unknown): void => lifecycle.fail(error);
   if (config.kubernetes !== undefined) {
@@ -159,7 +158,6 @@ async function startIn(
   }
   await claimRestoredData(config.dataDir, config.name, logger);
   await finishRestore({ world: realWorld(), logger, dataDir: config.dataDir });
-  await beforeStart?.(config);
   const end = {
     onFatal,
     onRemoved: () => lifecycle.removed(),

@@ -1,59 +1,80 @@
-// Enables authentication in a new cluster, before the member opens its client ports.
+// Keeps authentication enabled on a member that has a root password.
 //
-// A marker file is written before the member's first log file, and removed once the outcome is
-// committed. An interrupted first start therefore continues, and data from any other source is
-// never taken for new. Every member runs the same steps, so any majority completes them.
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { ROOT } from '../../auth/index.ts';
+// The steps depend only on the replicated users and roles. An interrupted setup therefore continues
+// at the next start, and any majority completes it. They are proposed without a user, so none of
+// them takes effect once another member has enabled authentication.
+import { ROOT, type AuthStore } from '../../auth/index.ts';
 import { messageOf, pause } from '../../base/index.ts';
-import { Passwords, realWorld } from '../../platform/index.ts';
-import { ConfigError, dataPaths, type Member, type ServerConfig } from '../../server/index.ts';
-import { Wal } from '../../storage/index.ts';
+import { Passwords } from '../../platform/index.ts';
+import { ConfigError, type Member } from '../../server/index.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import { AuthUserAddRequest } from '../../wire/gen/rpc.ts';
 
 const RETRY_MS = 200;
-/** Of the keys, and of the users and roles, in a cluster that nobody has used. */
-const FIRST_REVISION = 1;
 
-export const pendingMarker = (dataDir: string): string => join(dataDir, 'root-password-pending');
-
-/** Call before the member starts. An empty password cancels an interrupted setup. */
-export async function markIfNew(config: ServerConfig, password: string): Promise<void> {
-  const { dataDir, initialClusterState } = config;
-  if (password === '') return unmark(dataDir);
-  if (initialClusterState !== 'new') return;
-  if (await Wal.exists(realWorld().disk, dataPaths(config).walDir)) return;
-  mkdirSync(dataDir, { recursive: true, mode: 0o700 });
-  sync(pendingMarker(dataDir), 'w');
-  sync(dataDir, 'r');
-}
-
-function unmark(dataDir: string): void {
-  if (!existsSync(pendingMarker(dataDir))) return;
-  rmSync(pendingMarker(dataDir));
-  sync(dataDir, 'r');
-}
-
-function sync(path: string, flags: string): void {
-  const file = openSync(path, flags, 0o600);
-  fsyncSync(file);
-  closeSync(file);
-}
-
-/** Resolves once the member may serve clients. */
+/** Resolves once the member may serve clients. It must have caught up with the leader. */
 export async function applyRootPassword(member: Member, password: string): Promise<void> {
+  const { access } = member;
+  access.requiredBy = 'ETCD_ROOT_PASSWORD';
+  let isEnabling = false;
+  const ensureEnabled = async (): Promise<void> => {
+    if (isEnabling) return;
+    isEnabling = true;
+    while (!access.isEnabled) await enableAuthentication(member, password);
+    isEnabling = false;
+  };
+  // A peer without the password accepts `auth disable`. An error here stops the process.
+  access.auth.onChange(() => void ensureEnabled());
+  await ensureEnabled();
+}
+
+async function enableAuthentication(member: Member, password: string): Promise<void> {
   const { config, logger, state } = member;
-  if (password === '') return;
-  if (existsSync(pendingMarker(config.dataDir))) {
-    await enableAuthentication(member, await hashOf(password, config.bcryptCost));
-    unmark(config.dataDir);
+  logger.info('enabling authentication, because ETCD_ROOT_PASSWORD is set');
+  const hashedPassword = await hashOf(password, config.bcryptCost);
+  let isPasswordSet = false;
+  while (!state.auth.isEnabled) {
+    try {
+      await member.linearizableRead();
+      if (state.auth.isEnabled) break;
+      const step = nextStep(state.auth, hashedPassword, isPasswordSet);
+      const { error } = await member.propose(step);
+      if (error !== undefined) throw error;
+      if (step.authUserAdd ?? step.authUserChangePassword) isPasswordSet = true;
+    } catch (error) {
+      // Usually another member has taken the same step first.
+      logger.info('retrying to enable authentication', { error: messageOf(error) });
+      await pause(member.world.clock, RETRY_MS);
+    }
   }
-  if (!state.auth.isEnabled)
-    logger.warn(
-      'authentication is disabled in this existing cluster, and ETCD_ROOT_PASSWORD only applies to a new one; to enable it, run `etcdctl user add root` and `etcdctl auth enable`',
-    );
+  warnOfAdministrators(member);
+}
+
+function nextStep(
+  auth: AuthStore,
+  hashedPassword: string,
+  isPasswordSet: boolean,
+): Partial<InternalRaftRequest> {
+  const name = ROOT;
+  const root = auth.records.users.get(name);
+  if (!auth.roleNames().includes(name)) return { authRoleAdd: { name } };
+  if (root === undefined)
+    return { authUserAdd: AuthUserAddRequest.create({ name, hashedPassword }) };
+  // Such a user cannot be given a password.
+  if (root.options?.noPassword) return { authUserDelete: { name } };
+  // While authentication was disabled, any client could have chosen the stored password.
+  if (!isPasswordSet) return { authUserChangePassword: { name, password: '', hashedPassword } };
+  if (!auth.hasRole(name, ROOT)) return { authUserGrantRole: { user: name, role: ROOT } };
+  return { authEnable: {} };
+}
+
+function warnOfAdministrators({ logger, state: { auth } }: Member): void {
+  const users = auth.usernames().filter((name) => name !== ROOT && auth.hasRole(name, ROOT));
+  if (users.length === 0) return;
+  logger.warn(
+    'other users have the root role, which any client could grant while authentication was disabled; delete those that you do not know',
+    { users },
+  );
 }
 
 async function hashOf(password: string, cost: number): Promise<string> {
@@ -69,39 +90,4 @@ async function hashOf(password: string, cost: number): Promise<string> {
   } finally {
     await passwords.close();
   }
-}
-
-async function enableAuthentication(member: Member, hashedPassword: string): Promise<void> {
-  for (;;) {
-    try {
-      await member.linearizableRead();
-      const step = nextStep(member, hashedPassword);
-      if (step === undefined) return;
-      const { error } = await member.propose(step);
-      if (error !== undefined) throw error;
-    } catch (error) {
-      // Usually another member has taken the same step first.
-      member.logger.info('retrying to enable authentication', { error: messageOf(error) });
-      await pause(member.world.clock, RETRY_MS);
-    }
-  }
-}
-
-/** Undefined if authentication is enabled, or if anything but these steps has changed the store. */
-function nextStep(
-  { state: { auth }, store }: Member,
-  hashedPassword: string,
-): Partial<InternalRaftRequest> | undefined {
-  const done = [auth.roleNames().includes(ROOT), auth.hashOf(ROOT), auth.hasRole(ROOT, ROOT)];
-  const [hasRole, hasUser, isGranted] = done;
-  // Each step adds one revision, and so does `auth disable`. A member that starts late can thus
-  // tell an unfinished setup from an administrator's decision.
-  const isUnused =
-    store.revision === FIRST_REVISION &&
-    auth.revision === FIRST_REVISION + done.filter(Boolean).length;
-  if (auth.isEnabled || !isUnused) return undefined;
-  if (!hasRole) return { authRoleAdd: { name: ROOT } };
-  if (!hasUser) return { authUserAdd: AuthUserAddRequest.create({ name: ROOT, hashedPassword }) };
-  if (!isGranted) return { authUserGrantRole: { user: ROOT, role: ROOT } };
-  return { authEnable: {} };
 }
