@@ -24,6 +24,7 @@ function workersThatFit(): number {
  * `.ci/run --all`. Prefer `variants`, which keeps the first case in the default run.
  */
 export const FULL_RUN_FILES = [
+  'node/src/cli/bitnami/entrypoint',
   'node/src/cli/bitnami/root-password',
   'node/src/local/clients',
   'test/chaos/advice/availability',

@@ -1,10 +1,11 @@
 // The entry point of the image that succeeds Bitnami's. It runs the member, or any other command.
 import { existsSync, lchownSync, mkdirSync, readdirSync } from 'node:fs';
-import { basename, delimiter, join } from 'node:path';
+import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { messageOf, printableLines } from '../../base/index.ts';
 import { showAsProgram } from '../../platform/process/identity.ts';
 import { useBlockingOutput } from '../../platform/process/output.ts';
 import { handleSignals } from '../../platform/process/signals.ts';
+import { collectFlags } from '../../server/index.ts';
 import {
   requireAuthenticationChoice,
   resolveEnvironment,
@@ -33,7 +34,7 @@ async function run([command = '', ...args]: readonly string[]): Promise<void> {
   // Bitnami's image does not check this either if the command is `etcd`.
   if (!isEtcd) requireAuthenticationChoice(environment);
   if (process.getuid?.() === 0) {
-    becomeUser(environment);
+    becomeUser(args, environment);
     const again = [...process.execArgv, ...process.argv.slice(1)];
     return replaceProcess(process.execPath, again, environment);
   }
@@ -43,11 +44,22 @@ async function run([command = '', ...args]: readonly string[]): Promise<void> {
 }
 
 /** Files that the member wrote as root could not be opened by a later container. */
-function becomeUser({ ETCD_DATA_DIR: dataDir = '' }: Environment): void {
-  mkdirSync(dataDir, { recursive: true, mode: 0o700 });
-  changeOwner(dataDir);
+function becomeUser(argv: readonly string[], environment: Environment): void {
+  const flags = collectFlags({ argv, environment });
+  for (const path of [flags.get('data-dir') || environment['ETCD_DATA_DIR'], flags.get('wal-dir')])
+    if (path) prepareDirectory(resolve(path));
   process.setgroups?.([]);
   process.setuid?.(USER);
+}
+
+/** The user also gets the parents that this creates, because the member renames directories. */
+function prepareDirectory(path: string): void {
+  // Parents must be open to the user even if this is interrupted before they change their owner.
+  const umask = process.umask(0o022);
+  const firstCreated = mkdirSync(dirname(path), { recursive: true });
+  process.umask(umask);
+  mkdirSync(path, { recursive: true, mode: 0o700 });
+  changeOwner(firstCreated ?? path);
 }
 
 /** Does not follow symbolic links. */
