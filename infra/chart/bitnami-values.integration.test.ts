@@ -31,6 +31,12 @@ const HONORED: readonly (readonly [path: string, value: unknown, effect: string]
   ['service.ports.client', 2379, '"containerPort":2379'],
 ];
 
+/** protections.integration.test.ts shows the effect of these. */
+const PROTECTIONS = /^(networkPolicy\.|auth\.rbac\.takenOver)/;
+
+/** These fail the render, because they could hide a protection. */
+const OPAQUE = /^(configuration|existingConfigmap|extraEnvVars.+)$/;
+
 /** The other keys in the sections of Bitnami's chart 12 that are partly honored. */
 const LISTED = `
   auth.rbac.allowNoneAuthentication auth.rbac.rootPassword
@@ -55,20 +61,25 @@ describe('a value of Bitnami’s chart', () => {
   });
 
   it('is not declared as honored without such a test', () => {
-    expect(PARENT_VALUES.honored).toEqual(HONORED.map(([path]) => path));
+    const honored = PARENT_VALUES.honored.filter((path) => !PROTECTIONS.test(path));
+    expect(honored).toEqual(HONORED.map(([path]) => path));
   });
 
   it('is otherwise listed with its replacement, without its value, and changes nothing', async () => {
     const sections = /^(auth|persistence|service\.ports)$/;
-    const honored = new Set(HONORED.map(([path]) => path));
+    const honored = new Set(PARENT_VALUES.honored);
     const others = Object.keys(OTHER_CHARTS).filter(
-      (key) => !sections.test(key) && !honored.has(key),
+      (key) => !sections.test(key) && !honored.has(key) && !OPAQUE.test(key),
     );
     const advice: Record<string, string> = { ...OTHER_CHARTS, ...PARENT_VALUES.ignored };
     const paths = [...LISTED, ...others];
-    const usual = await parent.render({ auth: { rbac: { create: false } } });
+    const usual = await parent.render({ tls: { mode: 'plain' } });
+    const decided = [
+      ['tls.mode', 'plain'],
+      ['auth.rbac.takenOver', true],
+    ] as const;
     const { warnings, ...members } = await parent.render(
-      valuesAt(paths.map((path) => [path, 'hunter2'])),
+      valuesAt([...paths.map((path) => [path, 'hunter2'] as const), ...decided]),
     );
     for (const path of paths)
       expect(
@@ -82,8 +93,10 @@ describe('a value of Bitnami’s chart', () => {
   });
 
   it.for([
-    [{ auth: { rbac: { allowNoneAuthentication: false } } }, 'allowNoneAuthentication: is ignored'],
-    [{ auth: { client: { future: 'x' } } }, 'auth.client.future: is ignored'],
+    [
+      { auth: { client: { future: 'x', secureTransport: true } } },
+      'auth.client.future: is ignored',
+    ],
     [{ client: { secureTransport: true } }, 'client.secureTransport: is ignored: use tls.mode'],
     [{ replicaCount: 1 }, 'tls.mode: is mutual, because the parent chart has no auth values'],
     [{ persistence: { storageClass: '-' } }, 'persistence.storageClass: - is ignored'],

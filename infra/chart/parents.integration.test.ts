@@ -57,9 +57,28 @@ const MILVUS: Parent = {
     'http://{{ if contains .Values.etcd.name .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-{{ .Values.etcd.name }}{{ end }}:{{ .Values.etcd.service.port }}',
 };
 
+const MAYASTOR: Parent = {
+  etcd: {
+    localpvScConfig: { name: 'mayastor-etcd-localpv', basePath: '/var/{{ .Release.Name }}' },
+    podLabels: { app: 'etcd', 'openebs.io/logging': 'true' },
+    replicaCount: 3,
+    client: { secureTransport: false },
+    peer: { secureTransport: false },
+    persistence: { enabled: true, storageClass: 'local', size: '2Gi', reclaimPolicy: 'Delete' },
+    autoCompactionMode: 'revision',
+    autoCompactionRetention: 100,
+    extraEnvVars: [{ name: 'ETCD_QUOTA_BACKEND_BYTES', value: '8589934592' }],
+    auth: { rbac: { create: false, enabled: false, allowNoneAuthentication: true } },
+    volumePermissions: { enabled: true },
+    podAntiAffinityPreset: 'hard',
+    service: { type: 'ClusterIP', port: 2379, nodePorts: { clientPort: 31379, peerPort: '' } },
+  },
+  address: 'http://{{ .Release.Name }}-etcd:{{ .Values.etcd.service.port }}',
+};
+
 const directories = new Map<Parent, string>();
 beforeAll(() => {
-  for (const parent of [APISIX, MILVUS]) {
+  for (const parent of [APISIX, MILVUS, MAYASTOR]) {
     const directory = mkdtempSync(join(tmpdir(), 'binnacle-parent-'));
     const dependency = `{ name: binnacle, alias: etcd, version: ${VERSION}, condition: etcd.enabled }`;
     directories.set(parent, directory);
@@ -100,6 +119,7 @@ function kitFileOf(objects: readonly KubernetesObject[], name: string) {
 describe.concurrent.each([
   ['APISIX', APISIX, 'http://my-etcd.shop.svc.cluster.local:2379', '60m'],
   ['Milvus', MILVUS, 'http://my-etcd:2379', '1000'],
+  ['Mayastor', MAYASTOR, 'http://my-etcd:2379', '100'],
 ] as const)('the chart of %s', (_, parent, address, retention) => {
   it('finds the store at its etcd address, with the same member count', async (test) => {
     needsHelm(test);
@@ -167,6 +187,6 @@ it('gives Milvus the quota that it requests', async (test) => {
 
 it('enables TLS when APISIX does', async (test) => {
   needsHelm(test);
-  const objects = await render(APISIX, { auth: { tls: { enabled: true, existingSecret: 'x' } } });
+  const objects = await render(APISIX, { auth: { tls: { enabled: true } } });
   expect(kitFileOf(objects, 'my-etcd')).toMatchObject({ tls: { mode: 'mutual' } });
 });

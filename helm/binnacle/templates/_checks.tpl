@@ -7,6 +7,7 @@ node/src/cluster-config/checks.ts.
 {{- $found := concat
       (include "binnacle.checkNames" . | fromJsonArray)
       (include "binnacle.checkExisting" . | fromJsonArray)
+      (include "binnacle.checkTakenOver" . | fromJsonArray)
       (include "binnacle.checkSizes" . | fromJsonArray)
       (include "binnacle.checkCompaction" . | fromJsonArray)
       (include "binnacle.checkSchedules" . | fromJsonArray)

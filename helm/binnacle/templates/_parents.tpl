@@ -5,7 +5,8 @@ leaves commented out for that reason.
 
 Bitnami's keys stay in the values, because the parent chart reads them too. Translating a further
 key would change running releases, such as their CA, placement or claim template, so the notes list
-it instead (node/src/cluster-config/other-charts.ts).
+it instead (node/src/cluster-config/other-charts.ts). A protection is never only listed: see
+_protections.tpl.
 */}}
 {{- define "binnacle.takeFromParent" -}}
 {{- $replicas := .Values.replicaCount }}
@@ -71,11 +72,7 @@ their values may be secret.
 {{- define "binnacle.takeVariables" -}}
 {{- $found := index .Values "binnacle.found" }}
 {{- $variables := .Values.extraEnvVars | default list }}
-{{- if not (kindIs "slice" $variables) }}
-{{- include "binnacle.warn" (list .
-      "extraEnvVars: is ignored, because it is not a list; use extraEnv") }}
-{{- $variables = list }}
-{{- end }}
+{{- if not (kindIs "slice" $variables) }}{{ $variables = list }}{{ end }}
 {{- $own := .Files.Get "files/own-flags.txt"
       | trim | replace "\n" "|" | replace "*" ".*" | replace "-" "_" | upper }}
 {{- range $variables }}
@@ -249,14 +246,6 @@ other charts.
 {{- /* Features that the parent chart expects but this chart does not provide. */}}
 {{- define "binnacle.missedByParent" -}}
 {{- $found := list }}
-{{- $users := ((.Values.auth).rbac) | default dict }}
-{{- range list "create" "enabled" }}
-{{- if get $users . }}
-{{- $found = append $found (printf
-      "auth.rbac.%s: this chart does not create users; set it to false, or install the chart as a separate release, create the users there and point externalEtcd at it"
-      .) }}
-{{- end }}
-{{- end }}
 {{- $port := (.Values.service).port | default ((.Values.service).ports).client | default 2379 }}
 {{- if ne (int $port) 2379 }}
 {{- $found = append $found (printf "service.port: must be 2379, the client port (got %v)" $port) }}

@@ -9,8 +9,13 @@ rejected: _parents.tpl applies the keys it knows, and the notes list the rest.
       "advice" (.Files.Get "files/other-charts.json" | fromJson)
       "parent" (.Files.Get "files/parent-values.json" | fromJson) }}
 {{- if not .Chart.IsRoot }}
+{{- $given := dict }}
+{{- include "binnacle.flatten" (list $given "" (omit .Values "binnacle.found" "global")) }}
 {{- include "binnacle.takeFromParent" . }}
-{{- $_ := set $out "wrong" (include "binnacle.missedByParent" . | fromJsonArray) }}
+{{- include "binnacle.takeNetworkPolicy" (list . $given) }}
+{{- $_ := set $out "wrong" (concat
+      (include "binnacle.lostProtections" (list . $given) | fromJsonArray)
+      (include "binnacle.missedByParent" . | fromJsonArray)) }}
 {{- end }}
 {{- $rules := .Files.Get "files/rules.json" | fromJson }}
 {{- include "binnacle.walk" (list $out "" (omit .Values "binnacle.found") $rules) }}

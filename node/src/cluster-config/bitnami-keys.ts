@@ -70,7 +70,10 @@ const PARENT_KEYS = words(`
   peer.secureTransport persistence.accessMode persistence.reclaimPolicy port prefix
   service.peerPort service.port timeout`);
 
-const KEYS = [...CHART_KEYS, ...PARENT_KEYS];
+/** A takeover sets this one, and it remains after a migration back. */
+const OWN_KEY = 'auth.rbac.takenOver';
+
+const KEYS = [...CHART_KEYS, ...PARENT_KEYS, OWN_KEY];
 
 /**
  * Whether the dotted path is a known key, or is below one. False for a section that is examined key

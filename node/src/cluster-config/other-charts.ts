@@ -25,6 +25,15 @@ const SECURITY_FIELDS = [
   'sysctls',
 ];
 
+const NETWORK_EGRESS = ['networkPolicy.allowExternalEgress', 'networkPolicy.extraEgress'];
+
+const NETWORK_CLIENTS = [
+  'networkPolicy.allowExternal',
+  'networkPolicy.extraIngress',
+  'networkPolicy.ingressNSMatchLabels',
+  'networkPolicy.ingressNSPodMatchLabels',
+];
+
 export const OTHER_CHARTS: Readonly<Record<string, string>> = {
   ...all(
     ['command', 'diagnosticMode', 'lifecycleHooks', 'maxProcs'],
@@ -79,19 +88,8 @@ export const OTHER_CHARTS: Readonly<Record<string, string>> = {
   ),
   'podSecurityContext.enabled':
     'use podSecurityContext.fixedUser: false if the platform assigns user IDs',
-  ...all(
-    ['networkPolicy.allowExternalEgress', 'networkPolicy.extraEgress'],
-    'use networkPolicy.egress',
-  ),
-  ...all(
-    [
-      'networkPolicy.allowExternal',
-      'networkPolicy.extraIngress',
-      'networkPolicy.ingressNSMatchLabels',
-      'networkPolicy.ingressNSPodMatchLabels',
-    ],
-    'use networkPolicy.clients',
-  ),
+  ...all(NETWORK_EGRESS, 'use networkPolicy.egress'),
+  ...all(NETWORK_CLIENTS, 'use networkPolicy.clients'),
   ...all(
     ['metrics', 'monitoring.enabled', 'serviceMonitor'],
     'use monitoring.serviceMonitor.enabled: true',
@@ -180,7 +178,8 @@ const URGENT_PREFIXES = [
 /**
  * How the chart treats Bitnami's values when it is a subchart (templates/_parents.tpl). A section
  * that appears here is examined key by key. The notes list every key that is not honored, with the
- * advice from `ignored` or from OTHER_CHARTS.
+ * advice from `ignored` or from OTHER_CHARTS. A protection that would be lost fails the render
+ * instead (templates/_protections.tpl).
  */
 export const PARENT_VALUES = {
   honored: [
@@ -188,9 +187,12 @@ export const PARENT_VALUES = {
     'auth.client.secureTransport',
     'auth.rbac.create',
     'auth.rbac.enabled',
+    'auth.rbac.takenOver',
     'auth.tls.enabled',
     // The entries of extraEnvVars are honored or listed one by one.
     'extraEnvVars',
+    ...NETWORK_CLIENTS,
+    ...NETWORK_EGRESS,
     'persistence.enabled',
     'service.port',
     'service.ports.client',
