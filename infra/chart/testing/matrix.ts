@@ -182,7 +182,9 @@ const SINGLE: readonly Input[] = [
     tls: {
       issuer: 'provided',
       provided: {
-        ...{ serverSecret: 'certs', peerSecret: 'certs', clientSecret: 'certs' },
+        serverSecret: 'certs',
+        peerSecret: 'certs',
+        clientSecret: 'certs',
         serverKeys: { certificate: 'cert.pem', key: 'key.pem', ca: 'ca.pem' },
         peerKeys: { certificate: 'peer.pem', key: 'peer-key.pem', ca: 'peer-ca.pem' },
         clientKeys: { certificate: 'client.pem', key: 'client-key.pem', ca: 'ca.pem' },

@@ -10,7 +10,9 @@ import { Planner } from '../testing/planner.ts';
 
 const KEYS = { certificate: 'cert.pem', key: 'key.pem', ca: 'ca.pem' };
 const provided = {
-  ...{ serverSecret: 'certs', peerSecret: 'certs', clientSecret: 'certs' },
+  serverSecret: 'certs',
+  peerSecret: 'certs',
+  clientSecret: 'certs',
   serverKeys: KEYS,
   peerKeys: { ...KEYS, certificate: 'peer.pem', key: 'peer-key.pem' },
   clientKeys: KEYS,
