@@ -11,6 +11,7 @@ import {
   type Workload,
   type WorkloadEvent,
 } from '../../node/src/kubernetes/index.ts';
+import { realClock } from '../../node/src/platform/index.ts';
 import type { BinnacleCluster } from '../components/index.ts';
 import { isNodeProject } from '../components/workarounds/host.ts';
 import { Kubectl } from '../../node/src/kubectl/kubectl.ts';
@@ -67,7 +68,7 @@ export async function progressReporter({
       if (!isDone) await show(step || (shown && membersLine(state)), resource);
       if (step === '' && jobs.length === 0) continue;
       const events = await readable<WorkloadEvent>(kubectl, ['events']);
-      const problems = podProblems(workloads, events, kubectl.command, Date.now());
+      const problems = podProblems(workloads, events, kubectl.command, realClock.wallMs());
       const fatalTo = (job: Workload) =>
         problems.find((each) => concerns(each, job) && isPermanent(each, events));
       const stuck = jobs.find(fatalTo);
