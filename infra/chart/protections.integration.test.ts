@@ -28,6 +28,7 @@ const REQUESTS: readonly (readonly [Values, string, Values?])[] = [
   [{ 'auth.rbac.create': true }, 'auth.rbac.create', TAKEN_OVER],
   [{ 'auth.rbac.enabled': true }, 'auth.rbac.enabled', TAKEN_OVER],
   [{ 'auth.rbac.create': null, 'auth.token.type': 'simple' }, 'auth.rbac.create', MUTUAL],
+  [{ 'auth.rbac.create': null, 'auth.client.secureTransport': true }, 'auth.rbac.create', MUTUAL],
   [{ 'auth.rbac.rootPassword': 'hunter2' }, 'auth.rbac.rootPassword', TAKEN_OVER],
   [{ 'auth.rbac.existingSecret': 'root' }, 'auth.rbac.existingSecret', TAKEN_OVER],
   [{ 'auth.rbac.allowNoneAuthentication': false }, 'auth.rbac.allowNoneAuthentication', TAKEN_OVER],

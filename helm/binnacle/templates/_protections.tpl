@@ -54,7 +54,7 @@ this chart does not create users, so clients would need no password; keep the us
 {{- end }}
 {{- $isDecided := or
       (hasKey $given "auth.rbac.create") (hasKey $given "auth.rbac.enabled") (get $given "tls.mode") }}
-{{- if and (not $found) (not $isDecided) (eq (($root.Values.tls).mode | toString) "plain") }}
+{{- if and (not $found) (not $isDecided) (has ($root.Values.tls).mode (list "plain" "server")) }}
 {{- $found = append $found
       "auth.rbac.create: is true by default in Bitnami's chart, but this chart does not create users; set tls.mode: mutual, or set it to false for a store that is open to all clients" }}
 {{- end }}
