@@ -13,8 +13,9 @@ export const ROLLOUT_GATE = 'binnacle.dev/rollout-gate';
 export const TRIAL_RESOURCES = 'binnacle.dev/trial-resources';
 
 /**
- * On a pod of etcd: the takeover has found all members healthy, so this one may be replaced first.
- * Until a Binnacle member runs, the reconciler has no report to rely on.
+ * On a pod of etcd, from the takeover. `follower`: all members are healthy, so this one may be
+ * replaced first. Until a Binnacle member runs, the reconciler has no report to rely on. `outage`:
+ * the user has accepted that all members are replaced at once.
  */
 export const REPLACE_FIRST = 'binnacle.dev/replace-first';
 

@@ -43,7 +43,7 @@ export const probeSecret = ({ name }: KitFile): string => `${name}-probe-issued`
 
 export const authoritySecret = ({ name }: KitFile): string => `${name}-ca`;
 export const caCopySecret = ({ name }: KitFile): string => `${name}-ca-copy`;
-export const policyConfigMap = ({ name }: KitFile): string => `${name}-tls`;
+export const policyConfigMap = ({ name }: Named): string => `${name}-tls`;
 export const policyCopyConfigMap = ({ name }: KitFile): string => `${name}-tls-copy`;
 export const recordConfigMap = ({ name }: Named): string => `${name}-cluster`;
 export const kitConfigMap = ({ name }: KitFile): string => `${name}-config`;

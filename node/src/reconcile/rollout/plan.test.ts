@@ -30,7 +30,9 @@ function membersOf(words: string[]) {
     const pod = {
       metadata: {
         labels: { 'controller-revision-hash': is('new') ? 'new' : 'old' },
-        annotations: is('first') ? { [REPLACE_FIRST]: 'true' } : {},
+        annotations: is('first', 'outage')
+          ? { [REPLACE_FIRST]: is('first') ? 'follower' : 'outage' }
+          : {},
         ...(is('ending') && { deletionTimestamp: new Date(NOW_MS).toISOString() }),
       },
       status: {
@@ -118,6 +120,8 @@ test.each([
   ['a single member is updated', [''], {}, 'replace 0'],
   ['etcd waits for the takeover', ['etcd', 'etcd', 'etcd'], {}, 'hold'],
   ['also with one member', ['etcd'], {}, 'hold'],
+  ['or all of them', ['etcd ending', 'etcd outage', 'etcd outage'], {}, 'replace 1'],
+  ['which wait for the proof', ['etcd outage'], pending, 'hold'],
   ['which names the first pod', ['etcd', 'etcd first', 'etcd'], {}, 'replace 1'],
   ['if the others are ready', ['etcd unready', 'etcd first', 'etcd'], {}, 'hold'],
   ['etcd is not stopped while it leads', ['etcd', 'new', 'etcd leader'], {}, 'hold'],

@@ -1,6 +1,7 @@
 // The next step of a rolling update, as a pure function of the observed state. See
 // docs/design/kubernetes.md#rolling-updates.
 import {
+  REPLACE_FIRST,
   isOutdated,
   isReady,
   isStranded,
@@ -28,8 +29,8 @@ export interface RolloutState extends Observed {
 export interface Replace {
   readonly kind: 'replace';
   readonly slot: Slot;
-  /** Whether the member votes, so that its stop must not overlap with another. */
-  readonly isServing: boolean;
+  /** With `update`, the member votes, so its stop must not overlap with another. */
+  readonly reason: 'update' | 'down' | 'outage';
 }
 
 export type RolloutStep =
@@ -63,7 +64,17 @@ const hasNewTemplate = ({ set }: Observed): boolean =>
 
 function nextStep(state: RolloutState): RolloutStep {
   if (state.change === 'relocate') return wait('their volumes are replaced');
-  return repair(state) ?? finishReplacement(state) ?? updateNext(state);
+  return replaceWithOutage(state) ?? repair(state) ?? finishReplacement(state) ?? updateNext(state);
+}
+
+function replaceWithOutage(state: RolloutState): RolloutStep | undefined {
+  const slot = outdatedSlots(state).find(
+    ({ pod }) => pod?.metadata.annotations?.[REPLACE_FIRST] === 'outage' && !isTerminating(pod),
+  );
+  if (slot === undefined) return undefined;
+  return state.verdict === 'passed'
+    ? { kind: 'replace', slot, reason: 'outage' }
+    : { kind: 'await-trial' };
 }
 
 /** A member that is down has no vote to lose, and the newest template may be its fix. */
@@ -74,7 +85,7 @@ function repair(state: RolloutState): RolloutStep | undefined {
   const slot = outdatedSlots(state).find(
     (one) => !isTerminating(one.pod) && isDown(one, state, verdict === 'passed'),
   );
-  if (slot !== undefined) return { kind: 'replace', slot, isServing: false };
+  if (slot !== undefined) return { kind: 'replace', slot, reason: 'down' };
   // Admission may reject the previous template.
   const missing = members.slice(userPartition(set)).find(({ pod }) => pod === undefined);
   const isRejected = missing && missingMs >= DOWN_AFTER_MS && hasNewTemplate(state);
@@ -108,7 +119,7 @@ function updateNext(state: RolloutState): RolloutStep {
     return wait(`${name} is gone`, [{ text: 'its pod is still terminating' }]);
   if (!pod || isTerminating(pod) || !outdatedSlots(state).includes(slot))
     return { kind: 'recreate', slot };
-  return { kind: 'replace', slot, isServing: runsMember(pod) };
+  return { kind: 'replace', slot, reason: runsMember(pod) ? 'update' : 'down' };
 }
 
 type Choice = { readonly slot: Slot; readonly obstacles: Obstacle[] };

@@ -90,18 +90,24 @@ export class RolloutTask implements Task {
     return slot === undefined ? 0 : this.missing.elapsedMs(slot.name);
   }
 
-  private async replace({ slot, isServing }: Replace, state: Observed): Promise<Outcome> {
+  private async replace({ slot, reason }: Replace, state: Observed): Promise<Outcome> {
     const { api, now, emitEvent } = this.deps;
     const { kit, set, members } = state;
+    const isServing = reason === 'update';
     if (isServing && this.isHeld) {
       const message = 'the other members are healthy again; the rollout is resuming';
       await emitEvent({ reason: 'RolloutContinues', message });
       this.isHeld = false;
     }
-    const message = isServing
-      ? `stopping ${slot.name} to update it to revision ${set.status?.updateRevision}; the other members are healthy`
-      : `${slot.name} is down, so it is being recreated from the newest template`;
-    await emitEvent({ reason: isServing ? 'MemberUpdated' : 'OutdatedPodReplaced', message });
+    const message = {
+      update: `stopping ${slot.name} to update it to revision ${set.status?.updateRevision}; the other members are healthy`,
+      down: `${slot.name} is down, so it is being recreated from the newest template`,
+      outage: `stopping ${slot.name}, because the takeover replaces all members of etcd at once`,
+    }[reason];
+    await emitEvent({
+      reason: reason === 'down' ? 'OutdatedPodReplaced' : 'MemberUpdated',
+      message,
+    });
     const others = members.flatMap((one) => (one === slot ? [] : (one.pod ?? [])));
     if (isServing && !isRolledByMembers(set)) await assertUnchanged(api, others, now());
     const { resourceVersion = '' } = slot.pod?.metadata ?? {};

@@ -61,8 +61,10 @@ export function trialPod(set: StatefulSet, owner: KubernetesObject, size: 'membe
       ...(spec.volumes ?? []),
     ],
   };
+  // The user's own selectors of the members may use those of `podLabels`.
+  const isCommon = ([key]: [string, string]) => key in (set.metadata.labels ?? {});
   const labels = {
-    ...metadata?.labels,
+    ...Object.fromEntries(Object.entries(metadata?.labels ?? {}).filter(isCommon)),
     // The members' Services, PodDisruptionBudget and placement rules select by this label.
     'app.kubernetes.io/component': 'trial',
     'controller-revision-hash': set.status?.updateRevision ?? '',

@@ -1,5 +1,6 @@
 // Runs a trial pod for as long as the newest template is unproven, and reports its result.
 import {
+  CONFIG_MAPS,
   EVENTS,
   PODS,
   isKubernetesError,
@@ -10,6 +11,7 @@ import {
   trialPodName,
   type Pod,
 } from '../../kubernetes/index.ts';
+import { policyConfigMap } from '../names.ts';
 import { refresh } from '../pods.ts';
 import type { TaskDeps } from '../task.ts';
 import type { Observed } from '../volumes/observe.ts';
@@ -69,6 +71,10 @@ export async function runTrial(
 
 async function start({ api }: Deps, state: Observed): Promise<TrialResult> {
   const { kit, set } = state;
+  // In a takeover or a new installation, the check would fail only because it is early.
+  const policy = { namespace: kit.namespace, name: policyConfigMap(kit) };
+  if ((await api.find(CONFIG_MAPS, policy)) === undefined)
+    return { verdict: 'pending', cause: 'there are no certificates yet' };
   const owner = await headlessService(api, state);
   const rejection = (error: unknown): TrialResult => {
     if (!isKubernetesError(error) || ![400, 403, 422].includes(error.status)) throw error;

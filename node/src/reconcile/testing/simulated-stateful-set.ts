@@ -50,6 +50,7 @@ export class SimulatedStatefulSet {
 
   constructor() {
     this.api.put(SERVICES, { metadata: { name: 'binnacle-headless' } });
+    this.api.put(CONFIG_MAPS, { metadata: { name: 'binnacle-tls' } });
     this.api.finalizers = { persistentvolumeclaims: [PROTECTION], pods: ['kubelet'] };
   }
 
