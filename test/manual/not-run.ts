@@ -17,11 +17,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'certificates#change-the-tls-mode',
     'disaster-recovery#restore-after-all-volumes-are-lost',
     'disaster-recovery#clone-a-cluster',
-    'migrate-from-bitnami#migrate-with-an-outage/4',
-    'migrate-from-bitnami#migrate-with-an-outage/7',
   ],
-  [PULUMI]: ['migrate-from-bitnami#prepare-a-pulumi-stack'],
-  "needs Bitnami's chart and image": ['migrate-from-bitnami#disable-the-prestop-hook'],
   'runs the tests themselves': ['README#quick-start/3'],
   'needs packed archives, a Git host and a registry; the package phase tests the installations': [
     'README#install',
@@ -35,11 +31,6 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'certificates#use-cert-manager-or-your-own-certificates',
     'certificates#use-cert-manager-or-your-own-certificates/2',
   ],
-  "needs APISIX's chart and a chart registry; infra/chart/parents.integration.test.ts renders the subchart":
-    [
-      'migrate-from-bitnami#replace-bitnamis-etcd-as-a-subchart',
-      'migrate-from-bitnami#replace-bitnamis-etcd-as-a-subchart/2',
-    ],
   "needs copies of the nodes' volumes; test/e2e/scenarios/backups.e2e.test.ts runs the block": [
     'disaster-recovery#adopt-copied-volumes',
   ],

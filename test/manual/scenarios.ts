@@ -1,10 +1,10 @@
 // Every scenario, by the cluster that it needs.
 import { certificates, installation } from './kubernetes/certificates.ts';
-import { bitnami, snapshotImport } from './kubernetes/migration.ts';
+import { snapshotImport } from './kubernetes/migration.ts';
 import { providedCertificates } from './kubernetes/provided-certificates.ts';
 import { lostVolumes, mistakes } from './kubernetes/recovery.ts';
 import { salvage } from './kubernetes/salvage.ts';
-import { takeover } from './kubernetes/takeover.ts';
+import { takeover, takeoverWithOutage } from './kubernetes/takeover.ts';
 import { corruption, diverged } from './local/damage.ts';
 import { backupNames, localCluster, quickStart } from './local/getting-started.ts';
 import { migration } from './local/migration.ts';
@@ -35,7 +35,7 @@ export const KUBERNETES = [
   certificates,
   providedCertificates,
   snapshotImport,
-  bitnami,
+  takeoverWithOutage,
   takeover(false),
   takeover(true),
 ];

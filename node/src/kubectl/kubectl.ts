@@ -123,7 +123,7 @@ export class Kubectl {
 }
 
 /** The error message, without kubectl's repeated log lines. */
-function explain(stderr: string): string {
+export function explain(stderr: string): string {
   const lines = stderr.split('\n').filter((line) => line !== '' && !/^[EW]\d{4} /.test(line));
   return lines.slice(-5).join('\n') || 'failed without an error message';
 }

@@ -5,14 +5,10 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadImage } from '../../e2e/cluster/images.ts';
 import { until } from '../../e2e/commands.ts';
-import { changeTlsMode } from '../../e2e/store/operations.ts';
 import type { Store } from '../../e2e/store/store.ts';
-import { PASSWORD } from '../../support/manual.ts';
 import { oracle } from '../../support/paths.ts';
 import { backupNameIn, type Reader } from '../reader.ts';
-import { assertKeys, deploying, restoreWith, useDefaults, type OnKubernetes } from './site.ts';
-
-const STEP = 'migrate-with-an-outage';
+import { assertKeys, restoreWith, useDefaults, type OnKubernetes } from './site.ts';
 
 export async function loadEtcd(reader: Reader): Promise<void> {
   mkdirSync(reader.path('image'));
@@ -48,52 +44,5 @@ export const snapshotImport: OnKubernetes = {
     const name = backupNameIn(await reader.type(first));
     await restoreWith(db, () => reader.type(rest.join('\n').replace('NAME', name)), 0);
     await assertKeys(db, ['/from-etcd']);
-  },
-};
-
-export const bitnami: OnKubernetes = {
-  title: "reuse the volumes of Bitnami's chart, and migrate back",
-  blocks: {
-    'migrate-from-bitnami': [
-      STEP,
-      ...[2, 3, 5, 6, 8].map((number) => `${STEP}/${number}`),
-      'migrate-back',
-      'migrate-back/2',
-    ],
-  },
-  release: 'my-etcd',
-  async run(reader, db) {
-    reader.values['CHART'] = 'helm/binnacle';
-    await useDefaults(db);
-    await loadEtcd(reader);
-    await installEtcd(reader, db);
-    await reader.type('etcdctl put /from-etcd value; etcdctl user add root; etcdctl auth enable');
-    reader.env['ETCDCTL_USER'] = `root:${PASSWORD}`;
-    await reader.follow(STEP);
-    await reader.follow(`${STEP}/2`);
-    await db.configure({ tls: { mode: 'plain' } });
-    await db.restartClients();
-    await db.oldClient.untilProgress();
-    await reader.follow(`${STEP}/3`);
-    await db.install({}, { disruption: 'outage', by: () => reader.follow(`${STEP}/5`) });
-    assert.match(await reader.follow('migrate-back'), /3\.6, reversible/);
-    assert.match(await reader.follow(`${STEP}/6`), /3\.7, finalized/);
-    await db.exec('ctl', 'put', '/from-binnacle', 'value');
-    await changeTlsMode(db, 'mutual', deploying(reader, db, `${STEP}/8`));
-    await assertKeys(db, ['/from-binnacle', '/from-etcd']);
-
-    const [enable = '', status = '', ...rest] = reader.take('migrate-back/2').split('\n');
-    await reader.type(enable);
-    await until('storage version 3.6', async () =>
-      assert.equal((await reader.type(status)).match(/3\.7\.\d+ . +3\.6\.0/g)?.length, 3),
-    );
-    await reader.type(rest.join('\n'));
-    reader.values['tls.mode=mutual'] = 'tls.mode=plain';
-    await changeTlsMode(db, 'plain', deploying(reader, db, `${STEP}/8`));
-    await db.uninstall(() => reader.follow(`${STEP}/3`));
-    await installEtcd(reader, db);
-    await db.restartClients();
-    for (const each of db.bystanders) await db.members.call((client) => each.verify(client, false));
-    assert.match(await reader.type('etcdctl get / --prefix'), /from-binnacle[^]*from-etcd/);
   },
 };

@@ -53,7 +53,7 @@ async function followBoth(reader: Reader, db: Store, plugin: string, helm: strin
   const isRelabeled = async (): Promise<void> => {
     assert.equal(await field('statefulset/my-etcd', '.metadata.name'), '');
     const wanted = helm.startsWith(BACK) ? 'etcd' : 'binnacle';
-    const labels = await field('pod/my-etcd-2', '.metadata.labels');
+    const labels = await field('pod/my-etcd-0', '.metadata.labels');
     assert.ok(labels.includes(`name":"${wanted}"`) && !labels.includes('takeover'), labels);
     if (wanted === 'etcd') assert.equal(await field('rolebinding/my-etcd', '.metadata.name'), '');
   };
@@ -83,7 +83,9 @@ export const takeover = (hasTls: boolean): OnKubernetes => ({
     await loadEtcd(reader);
     if (hasTls) await createCertificates(reader, db);
     const chart = join(import.meta.dirname, 'etcd-chart');
-    await reader.type(`helm install my-etcd '${chart}' --set tls=${hasTls} --wait`);
+    await reader.type(
+      `helm install my-etcd '${chart}' --set auth.client.secureTransport=${hasTls} --wait`,
+    );
     const secret = hasTls ? await db.mount('own-client') : db.secret;
     members.address = await namespace.field('service/my-etcd', '.spec.clusterIP');
     members.hasTls = hasTls;
@@ -116,7 +118,7 @@ export const takeover = (hasTls: boolean): OnKubernetes => ({
     const output = hasTls
       ? await followBoth(reader, db, `${FORWARD}/2`, `${FORWARD}/3`)
       : await reader.follow(`${FORWARD}/2`);
-    assert.match(output, /All 3 members of my-etcd run Binnacle/);
+    assert.match(output, /All members of my-etcd run Binnacle/);
     await until('the status', async () =>
       assert.match(await db.report('status'), /config +applied/),
     );
@@ -124,8 +126,45 @@ export const takeover = (hasTls: boolean): OnKubernetes => ({
     if (token !== undefined) await assertAcceptedByAll(db, token);
 
     const back = await followBoth(reader, db, BACK, `${BACK}/2`);
-    assert.match(back, /All 3 members of my-etcd run etcd again/);
+    assert.match(back, /All members of my-etcd run etcd again/);
     await verify();
     console.log(`${writer.ledger.writes.length} writes, none failed`);
   },
 });
+
+export const takeoverWithOutage: OnKubernetes = {
+  title: 'take over a single member, finalize, downgrade, and return to etcd',
+  blocks: {
+    'migrate-from-bitnami': [`${FORWARD}/2`, `${FORWARD}/3`, BACK, `${BACK}/2`, `${BACK}/3`],
+  },
+  release: 'my-etcd',
+  async run(reader, db) {
+    const { namespace, members } = db;
+    reader.values['CHART'] = 'helm/binnacle';
+    await useDefaults(db);
+    await loadEtcd(reader);
+    const chart = join(import.meta.dirname, 'etcd-chart');
+    await reader.type(`helm install my-etcd '${chart}' --set replicaCount=1 --wait`);
+    members.address = await namespace.field('service/my-etcd', '.spec.clusterIP');
+    members.hasTls = false;
+    const put = (key: string) =>
+      until('the Service', () => members.call((client) => client.put(key, '')));
+    await put('/from-etcd');
+    await members.call(enableAuthentication);
+    members.password = PASSWORD;
+
+    assert.match(await followBoth(reader, db, `${FORWARD}/2`, `${FORWARD}/3`), /THIS IS AN OUTAGE/);
+    await put('/from-binnacle');
+    await db.exec('migrate', 'finalize');
+    await assert.rejects(reader.follow(BACK), /The cluster version is 3\.7/);
+    const [enable = '', status = '', ...rest] = reader.take(`${BACK}/3`).split('\n');
+    await reader.type(enable);
+    await until('storage version 3.6', async () =>
+      assert.match(await reader.type(status), /3\.7\.\d+ . +3\.6\.0/),
+    );
+    await reader.type(rest.join('\n'));
+    await followBoth(reader, db, BACK, `${BACK}/2`);
+    await put('/from-etcd-again');
+    assert.equal(await members.call((client) => client.count('/from-', { prefix: true })), 3);
+  },
+};

@@ -4,6 +4,7 @@ import { messageOf, shellWord } from '../../base/index.ts';
 import { Problem } from '../../terminal/problem.ts';
 import type { Kubectl } from '../kubectl.ts';
 import type { Screen } from '../screen.ts';
+import type { Finding } from './findings.ts';
 
 const POLL_MS = 2_000;
 
@@ -18,6 +19,14 @@ export interface Takeover {
   readonly directory: string;
   /** '' for the members' own certificate. */
   readonly clientSecret: string;
+  /** '' for the certificate that the members have for their peers. */
+  readonly peerSecret: string;
+  /** The names of the findings that the user accepts. */
+  readonly accepted: readonly string[];
+  /** The chart of the user's upgrade, or '' for the one that this program has. */
+  readonly chart: string;
+  /** The user's files of values for that upgrade. */
+  readonly valueFiles: readonly string[];
 }
 
 export const commandLine = (words: readonly string[]): string => words.map(shellWord).join(' ');
@@ -26,9 +35,26 @@ export const takeoverLine = ({ name, kubectl }: Takeover, ...flags: string[]): s
   commandLine(['kubectl', 'binnacle', 'takeover', name, ...kubectl.line(flags)]);
 
 /** Helm names the flag for the context differently. */
-export function helmLine({ kubectl }: Takeover, words: readonly string[]): string {
+export function helmWords({ kubectl }: Takeover, words: readonly string[]): string[] {
   const place = kubectl.line([]).map((word) => (word === '--context' ? '--kube-context' : word));
-  return commandLine(['helm', ...place, ...words]);
+  return [...place, ...words];
+}
+
+export const helmLine = (takeover: Takeover, words: readonly string[]): string =>
+  commandLine(['helm', ...helmWords(takeover, words)]);
+
+/** @throws Problem that lists every finding that the user has not named */
+export function assertAccepted(
+  { accepted }: Takeover,
+  heading: string,
+  findings: readonly Finding[],
+): void {
+  const open = findings.filter(({ name }) => !accepted.includes(name));
+  if (open.length === 0) return;
+  const flags = [...new Set(open.map(({ name }) => name))].flatMap((name) => ['--accept', name]);
+  const lines = open.map(({ name, text }) => `- ${name}: ${text}.`);
+  const remedy = `Resolve each of these, or name those that you accept: ${commandLine(flags)}`;
+  throw new Problem([heading, ...lines, remedy].join('\n'));
 }
 
 /** @throws Problem that lists every reason, unless there is none */

@@ -4,10 +4,10 @@ import type { ObjectMeta, PersistentVolumeClaim, Pod } from '../../kubernetes/in
 
 export type Labels = Readonly<Record<string, string>>;
 
-interface Variable {
+export interface Variable {
   readonly name: string;
   readonly value?: string;
-  readonly valueFrom?: { readonly secretKeyRef?: SecretKey };
+  readonly valueFrom?: { readonly secretKeyRef?: SecretKey; readonly configMapKeyRef?: SecretKey };
 }
 
 export interface SecretKey {
@@ -23,31 +23,46 @@ interface SecurityContext {
 
 interface Container {
   readonly name: string;
+  readonly command?: readonly string[];
   readonly args?: readonly string[];
   readonly env?: readonly Variable[];
-  readonly envFrom?: readonly object[];
+  readonly envFrom?: readonly {
+    readonly prefix?: string;
+    readonly configMapRef?: { readonly name: string };
+    readonly secretRef?: { readonly name: string };
+  }[];
+  readonly ports?: readonly { readonly hostPort?: number }[];
+  readonly resources?: { readonly requests?: Labels; readonly limits?: Labels };
   readonly securityContext?: SecurityContext;
   readonly lifecycle?: { readonly preStop?: { readonly exec?: { readonly command: string[] } } };
   readonly volumeMounts?: readonly { name: string; mountPath: string; subPath?: string }[];
 }
 
+type Items = readonly { readonly key: string; readonly path: string }[];
+
 interface Volume {
   readonly name: string;
   readonly configMap?: object;
-  readonly secret?: { readonly secretName: string };
-  readonly projected?: { readonly sources: readonly { secret?: { name: string } }[] };
+  readonly persistentVolumeClaim?: { readonly claimName: string };
+  readonly secret?: { readonly secretName: string; readonly items?: Items };
+  readonly projected?: {
+    readonly sources: readonly { secret?: { name: string; items?: Items } }[];
+  };
 }
 
 export interface PodSpec {
   readonly containers: readonly Container[];
+  readonly initContainers?: readonly Container[];
   readonly volumes?: readonly Volume[];
   readonly securityContext?: SecurityContext;
-  readonly nodeSelector?: Labels;
-  readonly tolerations?: readonly object[];
-  readonly affinity?: { readonly nodeAffinity?: object };
-  readonly schedulerName?: string;
-  readonly runtimeClassName?: string;
-  readonly dnsConfig?: object;
+  readonly serviceAccountName?: string;
+  readonly imagePullSecrets?: readonly { readonly name: string }[];
+  readonly affinity?: {
+    readonly podAntiAffinity?: {
+      readonly requiredDuringSchedulingIgnoredDuringExecution?: readonly { topologyKey: string }[];
+    };
+  };
+  readonly topologySpreadConstraints?: readonly object[];
 }
 
 export type MemberPod = Pod & { readonly spec: PodSpec };
@@ -58,7 +73,7 @@ export interface MemberSet {
     readonly replicas: number;
     readonly serviceName: string;
     readonly selector: { readonly matchLabels?: Labels };
-    readonly template: { readonly spec: PodSpec };
+    readonly template: { readonly metadata?: ObjectMeta; readonly spec: PodSpec };
     readonly volumeClaimTemplates?: readonly PersistentVolumeClaim[];
   };
   readonly status?: { readonly observedGeneration?: number };
@@ -67,34 +82,61 @@ export interface MemberSet {
 export const hasContainer = ({ containers }: PodSpec, name: 'etcd' | 'binnacle'): boolean =>
   containers.some((container) => container.name === name);
 
+/** The commands that start etcd with the container's variables. */
+const STARTS_ETCD = /^(.*\/)?etcd$|^\/opt\/bitnami\/scripts\/etcd\/(entrypoint|run)\.sh$/;
+
 export class EtcdPod {
   readonly spec: PodSpec;
   readonly container: Container;
+  /** By name. As in Kubernetes, the last definition applies. Flags are listed as their variables. */
+  readonly variables = new Map<string, Variable>();
+  /** The words of the command line that are neither etcd nor one of its flags. */
+  readonly otherWords: string[] = [];
 
-  constructor(spec: PodSpec) {
+  /** @param variables in place of the container's `env` */
+  constructor(spec: PodSpec, variables?: readonly Variable[]) {
     this.spec = spec;
     this.container = spec.containers.find(({ name }) => name === 'etcd') ?? { name: '' };
+    const { command = [], args = [], env = [] } = this.container;
+    for (const variable of variables ?? env) this.variables.set(variable.name, variable);
+    const words = [...command, ...args];
+    for (let word = words.shift(); word !== undefined; word = words.shift()) {
+      const [, flag, given] = /^--([a-z][-a-z\d]*)(?:=(.*))?$/s.exec(word) ?? [];
+      if (flag === undefined) {
+        if (!STARTS_ETCD.test(word)) this.otherWords.push(word);
+        continue;
+      }
+      const value = given ?? (words[0]?.startsWith('-') === false ? words.shift() : 'true') ?? '';
+      const name = `ETCD_${flag.replaceAll('-', '_').toUpperCase()}`;
+      this.variables.set(name, { name, value });
+    }
   }
 
-  /** '' if the variable is not set to a literal value. */
+  /** '' if the variable has no known value. */
   value(name: string): string {
-    return this.variable(name)?.value ?? '';
+    return this.variables.get(name)?.value ?? '';
   }
 
   isOn(name: string): boolean {
-    return /^(yes|true|1)$/i.test(this.value(name));
+    return /^(yes|true|t|1)$/i.test(this.value(name));
   }
 
   /** Where the pod gets the value of `name`, or of the file that `name_FILE` names. */
   secretOfVariable(name: string): SecretKey | undefined {
     const file = this.value(`${name}_FILE`);
-    return this.variable(name)?.valueFrom?.secretKeyRef ?? this.secretOfFile(file);
+    return this.variables.get(name)?.valueFrom?.secretKeyRef ?? this.secretOfFile(file);
   }
 
   secretOfFile(path: string): SecretKey | undefined {
     const { secret, projected } = this.volumeAt(posix.dirname(path)) ?? {};
-    const name = secret?.secretName ?? projected?.sources.find((one) => one.secret)?.secret?.name;
-    return name === undefined ? undefined : { name, key: posix.basename(path) };
+    const file = posix.basename(path);
+    const sources = secret
+      ? [{ name: secret.secretName, ...secret }]
+      : (projected?.sources.flatMap((one) => one.secret ?? []) ?? []);
+    const [found] = sources.flatMap(({ name, items = [{ key: file, path: file }] }) =>
+      items.filter((item) => item.path === file).map(({ key }) => ({ name, key })),
+    );
+    return path === '' ? undefined : found;
   }
 
   volumeAt(directory: string): Volume | undefined {
@@ -105,10 +147,5 @@ export class EtcdPod {
   mountAt(directory: string) {
     const isThere = (path: string): boolean => posix.resolve(path) === posix.resolve(directory);
     return this.container.volumeMounts?.find(({ mountPath }) => isThere(mountPath));
-  }
-
-  /** As in Kubernetes, the last of several definitions applies. */
-  private variable(name: string): Variable | undefined {
-    return this.container.env?.findLast((one) => one.name === name);
   }
 }

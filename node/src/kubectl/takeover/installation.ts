@@ -1,18 +1,25 @@
-// Finds the StatefulSet of an etcd, its pods and its Helm release.
-import { gunzipSync } from 'node:zlib';
-import { z } from 'zod';
-import type { KubernetesObject, Secret } from '../../kubernetes/index.ts';
-import { jsonRecordIn } from '../../platform/json-record.ts';
+// Finds the StatefulSet of an etcd, its Helm release, and the objects around it.
+import type { KubernetesObject, PersistentVolumeClaim } from '../../kubernetes/index.ts';
 import { Problem } from '../../terminal/problem.ts';
 import type { Kubectl } from '../kubectl.ts';
-import { EtcdPod, hasContainer, type MemberPod, type MemberSet } from './etcd-pod.ts';
+import { readable } from '../pod-watch.ts';
+import {
+  hasContainer,
+  type EtcdPod,
+  type Labels,
+  type MemberPod,
+  type MemberSet,
+} from './etcd-pod.ts';
+import { readRelease, type HelmRelease } from './release.ts';
+import { SELECTING_KINDS, type SelectingObject } from './selectors.ts';
+import { readEtcdPod } from './variables.ts';
 
-export interface HelmRelease {
-  readonly name: string;
-  readonly revision: number;
-  /** The parent chart's key for etcd's values, or '' if etcd is not a subchart. */
-  readonly alias: string;
-}
+/** What a release of etcd's chart can have. Without a Helm release, they are found by their labels. */
+const CHART_KINDS = [
+  `${SELECTING_KINDS},serviceaccounts,secrets,configmaps,cronjobs`,
+  'podmonitors',
+  'prometheusrules',
+];
 
 export interface Installation {
   readonly name: string;
@@ -21,15 +28,33 @@ export interface Installation {
   readonly template: EtcdPod;
   /** By ordinal. */
   readonly pods: readonly (MemberPod | undefined)[];
+  readonly otherPods: readonly MemberPod[];
+  readonly claims: readonly PersistentVolumeClaim[];
   readonly service: ClientService | undefined;
   /** Undefined if Helm has no deployed release for it. */
   readonly release: HelmRelease | undefined;
+  /** What the upgrade changes or deletes. */
+  readonly objects: readonly KubernetesObject[];
+  /** Everything in the namespace that has a selector, as the API server has it now. */
+  readonly selecting: readonly SelectingObject[];
 }
 
-interface ClientService extends KubernetesObject {
+export interface ClientService extends KubernetesObject {
   readonly spec: {
     readonly type?: string;
-    readonly ports?: readonly { readonly port: number; readonly nodePort?: number }[];
+    readonly clusterIP?: string;
+    readonly sessionAffinity?: string;
+    readonly externalTrafficPolicy?: string;
+    readonly internalTrafficPolicy?: string;
+    readonly loadBalancerClass?: string;
+    readonly loadBalancerIP?: string;
+    readonly loadBalancerSourceRanges?: readonly string[];
+    readonly ports?: readonly {
+      name?: string;
+      port: number;
+      nodePort?: number;
+      appProtocol?: string;
+    }[];
   };
 }
 
@@ -45,15 +70,56 @@ export async function readInstallation(kubectl: Kubectl, name: string): Promise<
     throw new Problem(
       `StatefulSet ${name} has no container named etcd, so it is not from Bitnami's etcd chart.`,
     );
+  const releaseName = set.metadata.annotations?.['meta.helm.sh/release-name'];
+  const release = releaseName ? await readRelease(kubectl, releaseName, name) : undefined;
+  const names = podNames(name, set.spec.replicas);
+  const pods = await kubectl.list<MemberPod>('pods', '');
   return {
     name,
     namespace,
     set,
-    template: new EtcdPod(set.spec.template.spec),
-    pods: await readPods(kubectl, name, set.spec.replicas),
+    template: await readEtcdPod(kubectl, set.spec.template.spec),
+    pods: names.map((one) => pods.find(({ metadata }) => metadata.name === one)),
+    otherPods: pods.filter(({ metadata }) => !names.includes(metadata.name ?? '')),
+    claims: await readClaims(kubectl, name),
     service: await kubectl.get<ClientService>('service', name),
-    release: await readRelease(kubectl, set),
+    release,
+    objects: release?.objects ?? (await objectsWith(kubectl, set.spec.selector.matchLabels ?? {})),
+    selecting: await kubectl.list<SelectingObject>(SELECTING_KINDS, ''),
   };
+}
+
+async function objectsWith(kubectl: Kubectl, selector: Labels): Promise<KubernetesObject[]> {
+  const labels = ['app.kubernetes.io/name', 'app.kubernetes.io/instance']
+    .map((key) => `${key}=${selector[key]}`)
+    .join();
+  const lists = CHART_KINDS.map((kinds) => kubectl.list<KubernetesObject>(kinds, labels));
+  return (await Promise.all(lists)).flat();
+}
+
+/** Includes those of members that were scaled away. */
+export async function readClaims(kubectl: Kubectl, name: string): Promise<PersistentVolumeClaim[]> {
+  const claims = await kubectl.list<PersistentVolumeClaim>('persistentvolumeclaims', '');
+  return claims.filter(({ metadata }) =>
+    new RegExp(`^data-${name}-\\d+$`).test(metadata.name ?? ''),
+  );
+}
+
+/**
+ * The objects of all namespaces that can select these pods from there. Undefined if the user may
+ * not list their NetworkPolicies.
+ */
+export async function readOtherSelectors(kubectl: Kubectl): Promise<SelectingObject[] | undefined> {
+  const everywhere = ['--all-namespaces', '-l', ''];
+  const { stdout } = await kubectl.try(['auth', 'can-i', 'list', 'networkpolicies', '-A']);
+  if (!stdout.startsWith('yes')) return undefined;
+  const kinds = ['networkpolicies', 'podmonitors', 'servicemonitors'];
+  const lists = kinds.map((kind) => readable<SelectingObject>(kubectl, [kind, ...everywhere]));
+  return (await Promise.all(lists))
+    .flat()
+    .filter(
+      ({ kind, metadata }) => kind !== 'NetworkPolicy' || metadata.namespace !== kubectl.namespace,
+    );
 }
 
 export const podNames = (name: string, members: number): string[] =>
@@ -76,28 +142,8 @@ export function clusterDomainOf({ name, namespace, template }: Installation): st
   return /^([^,:]+):2380$/.exec(domain ?? '')?.[1];
 }
 
-const storedRelease = z.object({
-  version: z.number(),
-  chart: z.object({
-    metadata: z.object({
-      name: z.string(),
-      dependencies: z.array(z.object({ name: z.string(), alias: z.string().optional() })).nullish(),
-    }),
-  }),
-});
+export const isInRelease = ({ objects }: Installation, { kind, metadata }: KubernetesObject) =>
+  objects.some((one) => one.kind === kind && one.metadata.name === metadata.name);
 
-/** Helm keeps each revision in a Secret, as compressed JSON that is base64-encoded once more. */
-async function readRelease(kubectl: Kubectl, set: MemberSet): Promise<HelmRelease | undefined> {
-  const name = set.metadata.annotations?.['meta.helm.sh/release-name'];
-  if (name === undefined) return undefined;
-  const secrets = await kubectl.list<Secret>('secrets', `owner=helm,name=${name},status=deployed`);
-  const encoded = secrets.at(-1)?.data?.['release'];
-  if (encoded === undefined) return undefined;
-  const json = gunzipSync(Buffer.from(atob(encoded), 'base64')).toString();
-  const release = jsonRecordIn(storedRelease, json);
-  if (release === undefined) return undefined;
-  const { metadata } = release.chart;
-  const dependency = metadata.dependencies?.find((one) => one.name === 'etcd');
-  const alias = metadata.name === 'etcd' ? '' : (dependency?.alias ?? 'etcd');
-  return { name, revision: release.version, alias };
-}
+export const etcdSelectorOf = ({ set }: Installation): Labels =>
+  set.spec.selector.matchLabels ?? {};

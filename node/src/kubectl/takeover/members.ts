@@ -9,11 +9,12 @@ import { pipeline } from 'node:stream/promises';
 import { messageOf } from '../../base/index.ts';
 import { Client, type Member } from '../../client/index.ts';
 import { readClusterVersion } from '../../client/member-pages.ts';
-import { CLIENT_PORT } from '../../kubernetes/index.ts';
+import { CLIENT_PORT, MAX_MEMBERS } from '../../kubernetes/index.ts';
 import { Problem } from '../../terminal/problem.ts';
 import { lineWith } from '../console.ts';
+import { accessTo, type Access } from './access.ts';
 import type { Takeover } from './context.ts';
-import type { Access } from './credentials.ts';
+import { readPods } from './installation.ts';
 
 const CALL_TIMEOUT_MS = 10_000;
 
@@ -26,15 +27,14 @@ export interface MemberState {
   /** The cluster's members, confirmed by a quorum. */
   readonly members: readonly Member[];
   readonly errors: readonly string[];
+  readonly databaseBytes: number;
 }
 
 export class Members {
   private readonly takeover: Takeover;
-  private readonly access: Access;
 
-  constructor(takeover: Takeover, access: Access) {
+  constructor(takeover: Takeover) {
     this.takeover = takeover;
-    this.access = access;
   }
 
   /** @throws Problem unless every one of them has caught up with a quorum */
@@ -43,17 +43,26 @@ export class Members {
       pods.map((pod) =>
         this.call(pod, async (client, endpoint) => {
           const { members } = await client.cluster.list();
-          const { header, leader, version, errors } = await client.maintenance.status(endpoint);
+          const { header, leader, version, errors, dbSize } =
+            await client.maintenance.status(endpoint);
           const id = header.memberId;
-          return { pod, id, isLeader: leader === id, version, members, errors };
+          return {
+            pod,
+            id,
+            isLeader: leader === id,
+            version,
+            members,
+            errors,
+            databaseBytes: Number(dbSize),
+          };
         }),
       ),
     );
   }
 
   clusterVersion(pod: string): Promise<string | undefined> {
-    return this.call(pod, (_, endpoint) =>
-      readClusterVersion(endpoint, this.access.tls, CALL_TIMEOUT_MS),
+    return this.call(pod, (_, endpoint, { tls }) =>
+      readClusterVersion(endpoint, tls, CALL_TIMEOUT_MS),
     );
   }
 
@@ -82,22 +91,28 @@ export class Members {
 
   private async call<T>(
     pod: string,
-    use: (client: Client, endpoint: string) => Promise<T>,
+    use: (client: Client, endpoint: string, access: Access) => Promise<T>,
   ): Promise<T> {
+    const { name, kubectl } = this.takeover;
+    const found = (await readPods(kubectl, name, MAX_MEMBERS)).find(
+      (one) => one?.metadata.name === pod,
+    );
+    if (found === undefined) throw new Problem(`pod ${pod} does not exist`);
+    const access = await accessTo(this.takeover, found);
     const args = ['port-forward', `pod/${pod}`, `:${CLIENT_PORT}`, '--address=127.0.0.1'];
-    const forward = spawn('kubectl', this.takeover.kubectl.line(args));
+    const forward = spawn('kubectl', kubectl.line(args));
     const failure = Promise.all([text(forward.stderr), once(forward, 'exit')]);
     try {
       const line = await Promise.race([lineWith(forward, /^Forwarding from/), failure]);
       if (typeof line !== 'string') throw new Error(line[0].trim());
-      const scheme = this.access.tls === undefined ? 'http' : 'https';
+      const scheme = access.tls === undefined ? 'http' : 'https';
       const endpoint = `${scheme}://${/127\.0\.0\.1:\d+/.exec(line)?.[0]}`;
       using client = new Client({
-        ...this.access,
+        ...access,
         endpoints: [endpoint],
         timeoutMs: CALL_TIMEOUT_MS,
       });
-      return await use(client, endpoint);
+      return await use(client, endpoint, access);
     } catch (error) {
       throw new Problem(`cannot query the member in pod ${pod}: ${messageOf(error)}`);
     } finally {

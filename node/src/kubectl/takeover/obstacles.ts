@@ -1,30 +1,33 @@
-// The installations that cannot be taken over while they run, each with its remedy.
+// The installations that cannot be taken over, each with its remedy.
 import { posix } from 'node:path';
 import { CLIENT_PORT, MAX_MEMBERS, isReady } from '../../kubernetes/index.ts';
 import type { Kubectl } from '../kubectl.ts';
 import { EtcdPod } from './etcd-pod.ts';
+import type { Finding } from './findings.ts';
 import { clusterDomainOf, podNames, type Installation } from './installation.ts';
 
-export const WITH_AN_OUTAGE = 'migrate with an outage (docs/tasks/migrate-from-bitnami.md)';
 const SNAPSHOT_IMPORT = 'import a snapshot into a new cluster (docs/tasks/migrate-from-etcd.md)';
-const MIN_MEMBERS = 3;
 
 type Check = (installation: Installation) => string | undefined;
 
-const gitOps: Check = ({ set: { metadata }, release }) => {
+/** The command cannot see whether a tool is paused, so the user must say so. */
+export function toolFindings({ set: { metadata }, release }: Installation): Finding[] {
   const keys = Object.keys({ ...metadata.labels, ...metadata.annotations });
   const tool = keys.some((key) => key.startsWith('argocd.argoproj.io/'))
     ? 'Argo CD'
     : keys.some((key) => key.includes('.toolkit.fluxcd.io/')) && 'Flux';
-  if (tool !== false)
-    return `${tool} manages the StatefulSet, and would revert each step. Remove the release from ${tool} without deleting its objects, or ${WITH_AN_OUTAGE}`;
-  if (release !== undefined) return undefined;
-  return `Helm has no deployed release for the StatefulSet, so it can neither be upgraded nor rolled back. If its last upgrade failed, roll that back first. Otherwise, ${WITH_AN_OUTAGE}`;
-};
+  if (tool === false && release !== undefined) return [];
+  const text = `${tool || 'Another tool than Helm'} manages the StatefulSet, and could revert each step. Pause it, and deploy the file of values with it when this command says so`;
+  return [{ name: 'tool', text }];
+}
+
+const failedRelease: Check = ({ set, release }) =>
+  release === undefined && set.metadata.annotations?.['meta.helm.sh/release-name'] !== undefined
+    ? 'Helm has no deployed release for the StatefulSet. If its last upgrade failed, roll that back first'
+    : undefined;
 
 const size: Check = ({ set: { spec } }) => {
-  if (spec.replicas < MIN_MEMBERS)
-    return `With ${spec.replicas} of at least ${MIN_MEMBERS} members, replacing one stops the cluster. Raise replicaCount first, or ${WITH_AN_OUTAGE}`;
+  if (spec.replicas === 0) return 'etcd is stopped. Start it first';
   if (spec.replicas <= MAX_MEMBERS) return undefined;
   return `Binnacle supports at most ${MAX_MEMBERS} members. Lower replicaCount first`;
 };
@@ -51,17 +54,9 @@ const addresses: Check = (installation) => {
 };
 
 const configurationFile: Check = ({ template }) =>
-  template.volumeAt('/opt/bitnami/etcd/conf')?.configMap === undefined
-    ? undefined
-    : `etcd has a configuration file, so its settings cannot be checked. Move them to extraEnvVars first, or ${WITH_AN_OUTAGE}`;
-
-const tls: Check = ({ template }) => {
-  if (template.isOn('ETCD_AUTO_TLS') || template.isOn('ETCD_PEER_AUTO_TLS'))
-    return `The members create their own certificates (useAutoTLS), which have no CA. Instead, ${WITH_AN_OUTAGE}`;
-  const hasClientTls = template.value('ETCD_CERT_FILE') !== '';
-  if (hasClientTls === (template.value('ETCD_PEER_CERT_FILE') !== '')) return undefined;
-  return `Only the ${hasClientTls ? 'client' : 'peer'} port has TLS, and Binnacle uses it on both or on neither. Instead, ${WITH_AN_OUTAGE}`;
-};
+  template.volumeAt('/opt/bitnami/etcd/conf')?.configMap || template.value('ETCD_CONFIG_FILE')
+    ? 'etcd has a configuration file, so its settings cannot be checked. Move them to extraEnvVars first'
+    : undefined;
 
 /** Running pods count too, because they keep the hook that they were created with. */
 const preStopHook: Check = ({ template, pods }) => {
@@ -74,11 +69,6 @@ const preStopHook: Check = ({ template, pods }) => {
   return "A pod's preStop hook removes its member from the cluster. Upgrade the release with removeMemberOnContainerTermination=false first, and wait until every pod has restarted";
 };
 
-const subchartLogin: Check = ({ release, template }) =>
-  release?.alias && template.secretOfVariable('ETCD_ROOT_PASSWORD') !== undefined
-    ? `The parent chart reads the root password from Bitnami's Secret, which the upgrade deletes. Install Binnacle as a separate release, ${SNAPSHOT_IMPORT}, and point the parent chart at it`
-    : undefined;
-
 const readiness: Check = ({ name, pods }) => {
   const unready = podNames(name, pods.length).filter((_, ordinal) => {
     const pod = pods[ordinal];
@@ -88,14 +78,12 @@ const readiness: Check = ({ name, pods }) => {
 };
 
 const CHECKS = [
-  gitOps,
+  failedRelease,
   size,
   persistence,
   addresses,
   configurationFile,
-  tls,
   preStopHook,
-  subchartLogin,
   readiness,
 ];
 
@@ -112,6 +100,7 @@ const PERMISSIONS = [
   ['patch', 'networkpolicies'],
   ['create', 'secrets'],
   ['create', 'configmaps'],
+  ['delete', 'configmaps'],
   ['delete', 'rolebindings'],
 ];
 

@@ -1,119 +1,163 @@
 // Checks an etcd, and describes its takeover. Nothing here changes the cluster.
-import { messageOf, present } from '../../base/index.ts';
-import { assertNoObstacles, type Takeover } from './context.ts';
-import { credentialObstacles } from './certificates.ts';
-import { accessOf, loginSecret, readCredentials, type Credentials } from './credentials.ts';
-import { podNames, readInstallation, type Installation } from './installation.ts';
+import { stringify } from 'yaml';
+import { messageOf } from '../../base/index.ts';
+import { convertTls, hasPeerTls, tlsModeOf } from './certificates.ts';
+import { Upgrade, lostProtections, mismatches } from './comparison.ts';
+import { assertAccepted, assertNoObstacles, type Takeover } from './context.ts';
+import { convert } from './conversion/index.ts';
+import { snapshotClaimOf } from './conversion/objects.ts';
+import { loginSecret, readCopies, tokenSecret, type Contents } from './credentials.ts';
+import { idOf, nestedAt, type Conversion } from './findings.ts';
+import {
+  etcdSelectorOf,
+  podNames,
+  readInstallation,
+  readOtherSelectors,
+  type Installation,
+} from './installation.ts';
+import { lostSelectors } from './lost-selectors.ts';
 import { Members, healthObstacles, type MemberState } from './members.ts';
-import { missingPermissions, obstaclesOf } from './obstacles.ts';
+import { missingPermissions, obstaclesOf, toolFindings } from './obstacles.ts';
 import type { TakeoverRecord } from './record.ts';
-import { binnacleSelector, selectingObjects } from './relabel.ts';
-import { isFor, matches, selectorsOf, titleOf, type SelectingObject } from './selectors.ts';
-import { valuesFor } from './values.ts';
+import { rehearse } from './rehearsal.ts';
+import { isFor, selectorsOf } from './selectors.ts';
+import { writeValues } from './values-file.ts';
 
 const OLD_VERSION = /^([012]\.|3\.[0-4]\.)/;
+/** With fewer members, the cluster stops while one is replaced. */
+const ROLLING_MEMBERS = 3;
 
 export interface Plan {
   readonly record: TakeoverRecord;
-  readonly credentials: Credentials;
-  readonly members: Members;
+  readonly secrets: ReadonlyMap<string, Contents>;
+  /** The claim with Bitnami's snapshots, which Helm must not delete. */
+  readonly snapshotClaim: string | undefined;
   readonly lines: readonly string[];
 }
 
-/** @throws Problem with every obstacle that was found */
+/**
+ * Writes the file of values.
+ * @throws Problem with every obstacle, or else with every finding that is not accepted
+ */
 export async function planTakeover(takeover: Takeover): Promise<Plan> {
-  const { name, kubectl, clientSecret } = takeover;
+  const { name, kubectl } = takeover;
   const heading = `Cannot take over ${name}. Nothing was changed.`;
   const installation = await readInstallation(kubectl, name);
-  const { set, template } = installation;
+  const { set, template, release } = installation;
+  const secrets = await readCopies(kubectl, name, template);
   assertNoObstacles(heading, [
     ...obstaclesOf(installation),
+    ...tokenObstacles(secrets.get(tokenSecret(name))),
     ...(await missingPermissions(kubectl)),
   ]);
 
-  const credentials = await readCredentials(kubectl, name, template, clientSecret);
-  assertNoObstacles(heading, await credentialObstacles(installation, credentials, new Date()));
-
-  const access = await accessOf(name, credentials.mode, (one) => credentials.secrets.get(one));
-  const members = new Members(takeover, access);
-  const pods = podNames(name, set.spec.replicas);
-  const states = await members.states(pods).catch((error: unknown) => {
-    const remedy = `If the root password is not the chart's, put it into the Secret ${loginSecret(name)}, with the keys username and password`;
-    assertNoObstacles(heading, [`The check failed: ${messageOf(error)}. ${remedy}`]);
-    return [];
+  const hasLogin = secrets.has(loginSecret(name));
+  const tls = await convertTls(takeover, installation, hasLogin);
+  const selectors = lostSelectors(installation, await readOtherSelectors(kubectl));
+  const { values, findings, notes } = convert(
+    installation,
+    tls,
+    selectors,
+    parentLogin(installation, hasLogin),
+  );
+  const text = stringify(nestedAt(release?.path ?? [], values), {
+    version: '1.1',
+    aliasDuplicateObjects: false,
   });
-  assertNoObstacles(heading, [...healthObstacles(states, pods), ...versionObstacles(states)]);
+  await writeValues(takeover, text);
 
+  const upgrade = await rehearse(takeover, installation).then(
+    (objects) => new Upgrade(name, objects),
+    (error: unknown) => assertNoObstacles(heading, [messageOf(error)]) as never, // it throws
+  );
+  // The user may have added an object to extraDeploy.
+  const kept = new Set(upgrade.objects.map(idOf));
+  const open = [
+    ...toolFindings(installation),
+    ...findings.filter((finding) => !(finding.isDeleted && kept.has(finding.name))),
+    ...lostProtections(installation, upgrade),
+  ];
+  assertAccepted(takeover, heading, open);
+
+  const states = await healthyMembers(takeover, heading, podNames(name, set.spec.replicas));
+  const databaseBytes = Math.max(...states.map((state) => state.databaseBytes));
+  assertNoObstacles(heading, mismatches(installation, upgrade, values, databaseBytes));
   const record: TakeoverRecord = {
     direction: 'forward',
     members: set.spec.replicas,
-    tlsMode: credentials.mode,
+    tlsMode: tlsModeOf(template),
+    hasPeerTls: hasPeerTls(template),
+    needsOutage: tls.needsOutage || set.spec.replicas < ROLLING_MEMBERS,
     etcdVersion: states.map(minorVersionOf).sort()[0] ?? '',
-    release: present(installation.release, 'an installation without a release has an obstacle'),
-    etcdSelector: set.spec.selector.matchLabels ?? {},
+    ...(release && {
+      release: { name: release.name, revision: release.revision, alias: release.path.join('.') },
+    }),
+    isDeployedByTool: toolFindings(installation).length > 0,
+    etcdSelector: etcdSelectorOf(installation),
     hasDisasterRecovery: template.isOn('ETCD_DISASTER_RECOVERY'),
-    values: valuesFor(installation, credentials),
+    clientSecret: takeover.clientSecret,
+    values: text,
   };
-  const objects = await selectingObjects(kubectl);
   const lines = [
-    ...stepsOf(name, record, credentials, objects),
-    ...warningsOf(installation, record, objects).map((text) => `Warning: ${text}.`),
+    ...stepsOf(installation, record, [...secrets.keys()]),
+    ...notes.map((note) => `Note: ${note}.`),
+    ...open.map((finding) => `Accepted: ${finding.name}: ${finding.text}.`),
   ];
-  return { record, credentials, members, lines };
+  return { record, secrets, snapshotClaim: snapshotClaimOf(installation), lines };
+}
+
+const tokenObstacles = (keys: Contents = {}): string[] =>
+  Object.values(keys).some((bytes) => bytes.length === 0)
+    ? [
+        'The key in ETCD_AUTH_TOKEN is not in a Secret, so it cannot be kept. Use auth.token.privateKey.existingSecret first',
+      ]
+    : [];
+
+/** As a subchart, the chart accepts a root password only for data that has its user already. */
+const parentLogin = ({ release }: Installation, hasLogin: boolean): Conversion =>
+  hasLogin && release?.path.length ? { values: { auth: { rbac: { takenOver: true } } } } : {};
+
+async function healthyMembers(takeover: Takeover, heading: string, pods: readonly string[]) {
+  const states = await new Members(takeover).states(pods).catch((error: unknown) => {
+    const reason = messageOf(error);
+    const remedy = /authentication failed|user name is empty|permission denied/.test(reason)
+      ? `Put the root password into the Secret ${loginSecret(takeover.name)}, with the keys username and password`
+      : 'Check that the cluster is healthy, and try again';
+    assertNoObstacles(heading, [`The check failed: ${reason}. ${remedy}`]);
+    return [];
+  });
+  const tooOld = states
+    .filter(({ version }) => OLD_VERSION.test(version))
+    .map(({ pod, version }) => `${pod} runs etcd ${version}. Upgrade it to 3.5 or later first`);
+  assertNoObstacles(heading, [...healthObstacles(states, pods), ...tooOld]);
+  return states;
 }
 
 const minorVersionOf = ({ version }: MemberState): string => version.split('.', 2).join('.');
 
-const versionObstacles = (states: readonly MemberState[]): string[] =>
-  states
-    .filter(({ version }) => OLD_VERSION.test(version))
-    .map(({ pod, version }) => `${pod} runs etcd ${version}. Upgrade it to 3.5 or later first`);
-
 function stepsOf(
-  name: string,
-  { members, etcdVersion, tlsMode, release, etcdSelector }: TakeoverRecord,
-  { secrets }: Credentials,
-  objects: readonly SelectingObject[],
+  { name, selecting }: Installation,
+  record: TakeoverRecord,
+  secrets: readonly string[],
 ): string[] {
-  const changed = objects
-    .filter((object) => selectorsOf(object).some(({ labels }) => isFor(labels, etcdSelector)))
-    .map(titleOf);
+  const { members, etcdVersion, tlsMode, release, etcdSelector, needsOutage } = record;
+  const changed = selecting
+    .filter((object) => selectorsOf(object).some((selector) => isFor(selector, etcdSelector)))
+    .map(idOf);
   const steps = [
     'Save a snapshot.',
-    ...(secrets.size > 0
-      ? [`Copy the credentials to these Secrets: ${[...secrets.keys()].join(', ')}.`]
+    ...(secrets.length > 0
+      ? [`Copy the credentials to these Secrets: ${secrets.join(', ')}.`]
       : []),
-    `Delete StatefulSet ${name}, but not its pods. Until your upgrade, nothing recreates a lost pod.`,
+    `Delete StatefulSet ${name}, but not its pods or volumes. Until your upgrade, nothing recreates a lost pod.`,
     `Give the pods Binnacle's labels, and change the selectors of: ${changed.join(', ')}.`,
-    `Wait for you to upgrade the Helm release ${release.name}.`,
-    'Replace one follower, and make it the leader. It replaces the other members, one at a time.',
+    `Wait for you to upgrade ${release ? `the Helm release ${release.name}` : 'the installation'}, and try the new pod template.`,
+    needsOutage
+      ? 'Replace all members at once. THIS IS AN OUTAGE of about half a minute.'
+      : 'Replace one follower, and make it the leader. Then replace the other members, one at a time.',
   ];
   return [
-    `${name} has ${members} healthy members of etcd ${etcdVersion}, in TLS mode ${tlsMode}. The plan:`,
+    `${name} has ${members} healthy ${members === 1 ? 'member' : 'members'} of etcd ${etcdVersion}, in TLS mode ${tlsMode}. The plan:`,
     ...steps.map((step, at) => `  ${at + 1}. ${step}`),
   ];
-}
-
-export function warningsOf(
-  { name, pods, template }: Installation,
-  { etcdSelector, release, tlsMode }: TakeoverRecord,
-  objects: readonly SelectingObject[],
-): string[] {
-  const before = pods[0]?.metadata.labels;
-  const after = { ...before, ...binnacleSelector(name) };
-  const warnings = objects.flatMap((object) => {
-    const lost = selectorsOf(object)
-      .map(({ labels }) => labels)
-      .filter((labels) => matches(labels, before) && !matches(labels, after));
-    if (lost.some((labels) => !isFor(labels, etcdSelector)))
-      return `${titleOf(object)} selects the pods by labels that will change, and may select other pods too, so it is not changed. Make it select app.kubernetes.io/name=binnacle too`;
-    const owner = object.metadata.annotations?.['meta.helm.sh/release-name'];
-    if (lost.length === 0 || owner === release.name) return [];
-    return `${titleOf(object)} is not part of the release. Change its selector in your own manifest too`;
-  });
-  if (template.container.envFrom?.length)
-    warnings.push('the variables in extraEnvVarsCM and extraEnvVarsSecret are not carried over');
-  if (tlsMode !== 'plain')
-    warnings.push('nothing renews the copied certificates, so update them before they expire');
-  return warnings;
 }

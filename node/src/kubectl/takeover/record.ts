@@ -15,8 +15,13 @@ const takeoverRecord = z.object({
   tlsMode: z.enum(['plain', 'server', 'mutual']),
   /** Major and minor, such as 3.6. */
   etcdVersion: z.string(),
-  /** The revision is the last one with etcd. */
-  release: z.object({ name: z.string(), revision: z.number(), alias: z.string() }),
+  /** The revision is the last one with etcd. The alias is a subchart's key in the values, or ''. */
+  release: z.object({ name: z.string(), revision: z.number(), alias: z.string() }).optional(),
+  /** Records of 0.9.0 lack these four. */
+  isDeployedByTool: z.boolean().default(false),
+  needsOutage: z.boolean().default(false),
+  hasPeerTls: z.boolean().optional(),
+  clientSecret: z.string().default(''),
   etcdSelector: z.record(z.string(), z.string()),
   hasDisasterRecovery: z.boolean(),
   /** The Helm values for Binnacle's chart, as YAML. */
@@ -46,4 +51,11 @@ export async function writeRecord({ name, kubectl }: Takeover, record: TakeoverR
     data: { [FILE]: JSON.stringify(record) },
   };
   await kubectl.run(['apply', '--server-side', '-f', '-'], JSON.stringify(configMap));
+}
+
+/** What an earlier takeover has left says nothing about the data that etcd has now. */
+export async function deleteClusterState({ name, kubectl }: Takeover): Promise<void> {
+  const labels = `app.kubernetes.io/managed-by=binnacle,app.kubernetes.io/instance=${name}`;
+  await kubectl.run(['delete', 'configmaps', '-l', labels]);
+  await kubectl.run(['delete', 'secrets', '-l', labels, '--field-selector=type=kubernetes.io/tls']);
 }

@@ -5,15 +5,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { withoutUserOwnership } from '../../kubernetes/index.ts';
 import type { Kubectl } from '../kubectl.ts';
-import type { Takeover } from './context.ts';
+import { valueAt } from './findings.ts';
+import { waitUntil, type Takeover } from './context.ts';
 import type { Labels, MemberSet } from './etcd-pod.ts';
-import { readPods } from './installation.ts';
+import { readClaims, readPods } from './installation.ts';
 import {
-  NAME_LABEL,
   SELECTING_KINDS,
   isFor,
   matches,
   replacing,
+  type LabelSelector,
   type SelectingObject,
 } from './selectors.ts';
 
@@ -23,15 +24,6 @@ const TEMPORARY_LABEL = 'binnacle.dev/takeover';
  * pause lets each of them see one change before the next.
  */
 const SETTLE_MS = 2_000;
-
-export const binnacleSelector = (name: string): Labels => ({
-  [NAME_LABEL]: 'binnacle',
-  'app.kubernetes.io/instance': name,
-  'app.kubernetes.io/component': 'member',
-});
-
-export const selectingObjects = (kubectl: Kubectl): Promise<SelectingObject[]> =>
-  kubectl.list<SelectingObject>(SELECTING_KINDS, '');
 
 export interface Relabeling {
   readonly members: number;
@@ -43,6 +35,7 @@ export async function relabel(takeover: Takeover, { members, from, to }: Relabel
   const { name, kubectl, screen } = takeover;
   const set = await kubectl.get<MemberSet>('statefulset', name);
   if (isDeepStrictEqual(set?.spec.selector.matchLabels, from)) {
+    await retainClaims(takeover);
     await kubectl.run(['delete', 'statefulset', name, '--cascade=orphan']);
     screen.line(`Deleted StatefulSet ${name}. Its pods keep running.`);
   }
@@ -55,20 +48,40 @@ export async function relabel(takeover: Takeover, { members, from, to }: Relabel
   const temporary = { [TEMPORARY_LABEL]: name };
   if (pods.some(({ labels }) => !matches(to, labels))) {
     await label(temporary);
-    await replaceSelectors(kubectl, (labels) => isFor(labels, from), temporary);
+    await replaceSelectors(kubectl, (selector) => isFor(selector, from), temporary);
     await label(to);
   } else if (!pods.some(({ labels }) => matches(temporary, labels))) return;
-  await replaceSelectors(kubectl, (labels) => isDeepStrictEqual(labels, temporary), to);
+  await replaceSelectors(
+    kubectl,
+    ({ matchLabels }) => isDeepStrictEqual(matchLabels, temporary),
+    to,
+  );
   await label({ [TEMPORARY_LABEL]: null });
   screen.line('Changed the labels of the pods, and the selectors that refer to them.');
 }
 
+/** With `whenDeleted: Delete`, the StatefulSet owns the claims, and its controller keeps it so. */
+async function retainClaims({ name, kubectl, screen }: Takeover): Promise<void> {
+  const owned = async () =>
+    (await readClaims(kubectl, name)).filter(({ metadata }) => metadata.ownerReferences?.length);
+  const set = await kubectl.get<MemberSet>('statefulset', name);
+  const policy = valueAt(set, ['spec', 'persistentVolumeClaimRetentionPolicy']) ?? {};
+  if (!Object.values(policy).includes('Delete')) return;
+  const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Retain', whenScaled: 'Retain' };
+  const patch = JSON.stringify({ spec: { persistentVolumeClaimRetentionPolicy } });
+  await kubectl.run(['patch', 'statefulset', name, '--patch', patch]);
+  await waitUntil(screen, async () => {
+    const [claim] = await owned();
+    return claim && `claim ${claim.metadata.name} would still be deleted with its owner`;
+  });
+}
+
 async function replaceSelectors(
   kubectl: Kubectl,
-  isChosen: (labels: Labels) => boolean,
+  isChosen: (selector: LabelSelector) => boolean,
   selector: Labels,
 ): Promise<void> {
-  for (const object of await selectingObjects(kubectl)) {
+  for (const object of await kubectl.list<SelectingObject>(SELECTING_KINDS, '')) {
     const operations = replacing(object, isChosen, selector);
     if (operations.length === 0) continue;
     const target = [`${object.kind}`, `${object.metadata.name}`];

@@ -4,7 +4,7 @@ import type { ConfigMap } from '../../kubernetes/index.ts';
 import { jsonRecordIn } from '../../platform/json-record.ts';
 import { hasContainer, type MemberSet } from './etcd-pod.ts';
 import type { TakeoverRecord } from './record.ts';
-import { KEEP_VERSION_FLAG } from './values.ts';
+import { KEEP_VERSION_FLAG } from './conversion/flags.ts';
 
 const storedPolicy = z.object({ accept: z.string() });
 
@@ -12,7 +12,7 @@ const storedPolicy = z.object({ accept: z.string() });
 export const tlsModeIn = (policy: ConfigMap | undefined): string | undefined =>
   jsonRecordIn(storedPolicy, policy?.data?.['policy.json'] ?? '')?.accept;
 
-const flagsOf = ({ spec }: MemberSet): readonly string[] =>
+export const flagsOf = ({ spec }: MemberSet): readonly string[] =>
   spec.template.spec.containers.flatMap(({ args }) => args ?? []);
 
 /** Undefined if a pod of this StatefulSet can replace one of etcd. */
@@ -32,7 +32,6 @@ export function upgradeProblem(
   if (missing !== undefined) return `the members lack the flag ${missing}. ${again}`;
   if (set.status?.observedGeneration !== set.metadata.generation)
     return 'the StatefulSet has not adopted the pods yet';
-  // The reconciler has the members' image, so its first result also shows that the image runs.
   const mode = tlsModeIn(policy);
   if (mode === undefined)
     return `the reconciler has not set the TLS mode yet. If this lasts, check the pod of Deployment ${set.metadata.name}-reconciler`;

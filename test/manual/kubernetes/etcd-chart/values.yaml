@@ -1,2 +1,5 @@
-# Mutual TLS on both ports, with the Secrets own-server and own-peer.
-tls: false
+replicaCount: 3
+auth:
+  client:
+    # Mutual TLS on both ports, with the Secrets own-server and own-peer.
+    secureTransport: false

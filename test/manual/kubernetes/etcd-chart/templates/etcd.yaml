@@ -3,7 +3,9 @@ app.kubernetes.io/name: etcd
 app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/component: etcd
 {{- end }}
-{{- $scheme := .Values.tls | ternary "https" "http" }}
+{{- $hasTls := .Values.auth.client.secureTransport }}
+{{- $members := .Values.replicaCount | int }}
+{{- $scheme := $hasTls | ternary "https" "http" }}
 {{- $domain := printf "my-etcd-headless.%s.svc.cluster.local" .Release.Namespace }}
 apiVersion: v1
 kind: Secret
@@ -61,7 +63,8 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: my-etcd }
 spec:
-  replicas: 3
+  replicas: {{ $members }}
+  persistentVolumeClaimRetentionPolicy: { whenDeleted: Delete }
   serviceName: my-etcd-headless
   podManagementPolicy: Parallel
   # Bitnami's readiness probe starts only after a minute.
@@ -104,13 +107,13 @@ spec:
               value: {{ $scheme }}://$(ETCD_NAME).{{ $domain }}:2379
             - name: ETCD_INITIAL_ADVERTISE_PEER_URLS
               value: {{ $scheme }}://$(ETCD_NAME).{{ $domain }}:2380
-            {{- $members := list }}
-            {{- range until 3 }}
+            {{- $urls := list }}
+            {{- range until $members }}
             {{- $url := printf "%s://my-etcd-%d.%s:2380" $scheme . $domain }}
-            {{- $members = append $members (printf "my-etcd-%d=%s" . $url) }}
+            {{- $urls = append $urls (printf "my-etcd-%d=%s" . $url) }}
             {{- end }}
-            - { name: ETCD_INITIAL_CLUSTER, value: '{{ join "," $members }}' }
-            {{- if .Values.tls }}
+            - { name: ETCD_INITIAL_CLUSTER, value: '{{ join "," $urls }}' }
+            {{- if $hasTls }}
             - { name: ETCD_CERT_FILE, value: /server/tls.crt }
             - { name: ETCD_KEY_FILE, value: /server/tls.key }
             - { name: ETCD_TRUSTED_CA_FILE, value: /server/ca.crt }
@@ -125,13 +128,13 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /bitnami/etcd }
             - { name: token, mountPath: /token }
-            {{- if .Values.tls }}
+            {{- if $hasTls }}
             - { name: server, mountPath: /server }
             - { name: peer, mountPath: /peer }
             {{- end }}
       volumes:
         - { name: token, secret: { secretName: my-etcd-jwt-token } }
-        {{- if .Values.tls }}
+        {{- if $hasTls }}
         - { name: server, secret: { secretName: own-server } }
         - { name: peer, secret: { secretName: own-peer } }
         {{- end }}
