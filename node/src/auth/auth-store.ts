@@ -2,15 +2,15 @@
 // `apply`, which keeps the auth revision, the cache and the tokens in step with them.
 import { EtcdError, MANAGED_ROLE, type Logger } from '../base/index.ts';
 import type { User } from '../wire/gen/auth.ts';
+import { AccessCache, type UserRoles } from './access-cache.ts';
 import { editsFor, noPasswordError, type AccountRequest } from './account-edits.ts';
 import { ANONYMOUS, ROOT, type Identity } from './identity.ts';
-import { PermittedKeys, type AccessKind } from './permissions.ts';
+import type { AccessKind } from './permissions.ts';
 import { AuthRecords, type AuthBackend } from './records.ts';
 import type { SimpleTokens } from './simple-tokens.ts';
 
-const MAX_CACHED_USERS = 100_000;
-
-type UserAccess = typeof ROOT | Readonly<Record<AccessKind, PermittedKeys>>;
+/** Everyone is root while authentication is disabled. */
+const EVERYONE: UserRoles = { isRoot: true, roles: [] };
 
 export class AuthStore {
   /** Cached, because every request checks it. */
@@ -24,12 +24,12 @@ export class AuthStore {
   records: AuthRecords;
   readonly tokens: SimpleTokens;
   private readonly logger: Logger;
-  /** Permissions by user, built on first use after a change. */
-  private readonly userAccess = new Map<string, UserAccess>();
+  private access: AccessCache;
   private readonly listeners = new Set<() => void>();
 
   constructor(backend: AuthBackend, tokens: SimpleTokens, logger: Logger) {
     this.records = new AuthRecords(backend);
+    this.access = new AccessCache(this.records);
     this.tokens = tokens;
     this.logger = logger;
     this.recover(backend);
@@ -40,7 +40,7 @@ export class AuthStore {
     this.records = new AuthRecords(backend);
     this.isEnabled = this.records.isEnabled;
     this.revision = this.records.revision;
-    this.userAccess.clear();
+    this.access = new AccessCache(this.records);
     // The skipped entries may have invalidated any token.
     this.tokens.clear();
     this.notify();
@@ -130,9 +130,9 @@ export class AuthStore {
 
   /** @throws EtcdError UserEmpty, UserNotFound, PermissionDenied */
   checkRoot({ username }: Identity): void {
-    const access = this.accessOf(username);
-    if (access === ROOT) return;
-    if (access !== undefined) throw new EtcdError('PermissionDenied');
+    const user = this.rolesOf(username);
+    if (user?.isRoot === true) return;
+    if (user !== undefined) throw new EtcdError('PermissionDenied');
     throw new EtcdError(username === '' ? 'UserEmpty' : 'UserNotFound');
   }
 
@@ -146,11 +146,11 @@ export class AuthStore {
    * role.
    */
   isRoot({ username }: Identity): boolean {
-    return this.accessOf(username) === ROOT;
+    return this.rolesOf(username)?.isRoot === true;
   }
 
   hasUser(username: string): boolean {
-    return this.accessOf(username) !== undefined;
+    return this.rolesOf(username) !== undefined;
   }
 
   /**
@@ -188,28 +188,18 @@ export class AuthStore {
   }
 
   private may(username: string, kind: AccessKind, key: Uint8Array, rangeEnd: Uint8Array): boolean {
-    const access = this.accessOf(username);
-    return access === ROOT || access?.[kind].include(key, rangeEnd) === true;
+    const user = this.rolesOf(username);
+    return user !== undefined && this.access.permits(user, kind, key, rangeEnd);
   }
 
-  /** Everyone is root while authentication is disabled. Undefined for an unknown user. */
-  private accessOf(username: string): UserAccess | undefined {
-    const known = this.isEnabled ? this.userAccess.get(username) : ROOT;
-    if (known !== undefined || username === '') return known;
-    const roles = this.records.users.get(username)?.roles;
-    if (roles === undefined) return undefined;
-    const granted = roles.flatMap((role) => this.records.roles.get(role)?.keyPermission ?? []);
-    const access = roles.includes(ROOT)
-      ? ROOT
-      : { read: new PermittedKeys(granted, 'read'), write: new PermittedKeys(granted, 'write') };
-    if (this.userAccess.size >= MAX_CACHED_USERS) this.userAccess.clear();
-    this.userAccess.set(username, access);
-    return access;
+  /** Undefined for an unknown user. */
+  private rolesOf(username: string): UserRoles | undefined {
+    return this.isEnabled ? this.access.user(username) : EVERYONE;
   }
 
   private changed(): void {
     this.records.revision = ++this.revision;
-    this.userAccess.clear();
+    this.access = new AccessCache(this.records);
     this.notify();
   }
 
