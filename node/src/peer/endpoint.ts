@@ -16,6 +16,8 @@ export interface EndpointRequest {
   chunks(): AsyncIterable<Uint8Array>;
   /** Closes the connection, which makes `chunks` throw. */
   abort(): void;
+  /** Over HTTP: runs the callback once the response has been sent or dropped. */
+  onClosed?(callback: () => void): void;
 }
 
 export interface EndpointResponse {

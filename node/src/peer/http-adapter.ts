@@ -1,5 +1,6 @@
 // Serves endpoints on the peer port.
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { finished } from 'node:stream';
 import { concatBytes } from '../base/bytes.ts';
 import { EtcdError, formatId, type ClusterId } from '../base/index.ts';
 import {
@@ -22,14 +23,14 @@ export function httpRoutes(
     (endpoint: Endpoint): PeerRoute =>
     (request, response) => {
       response.setHeader('X-Etcd-Cluster-ID', formatId(clusterId));
-      dispatch(endpoint, endpointRequestOf(request))
+      dispatch(endpoint, endpointRequestOf(request, response))
         .then((result) => send(request, response, result))
         .catch(() => response.destroy());
     };
   return Object.fromEntries(endpoints.map((one) => [one.route.path, routeOf(one)]));
 }
 
-function endpointRequestOf(request: IncomingMessage): EndpointRequest {
+function endpointRequestOf(request: IncomingMessage, response: ServerResponse): EndpointRequest {
   return {
     method: request.method ?? '',
     ...splitUrl(request.url),
@@ -40,6 +41,7 @@ function endpointRequestOf(request: IncomingMessage): EndpointRequest {
     body: () => readBody(request),
     chunks: () => chunksOf(request),
     abort: () => void request.destroy(),
+    onClosed: (callback) => void finished(response, callback),
   };
 }
 

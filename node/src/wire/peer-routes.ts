@@ -3,6 +3,8 @@ import type { Route } from './route.ts';
 
 const JSON_TYPE = 'application/json';
 const PROTOBUF_TYPE = 'application/protobuf';
+/** Members choose their names and URLs, each within the size of one request. */
+const MEMBER_LIST_BYTES = 16 * 1024 * 1024;
 
 /** Served by the transport, which needs their sockets. */
 export const RAFT_ROUTES = {
@@ -47,6 +49,7 @@ export const PEER_ROUTES = {
   members: {
     path: '/members',
     methods: ['GET'],
+    maxResponseBytes: MEMBER_LIST_BYTES,
     isRouted: true,
     isInEtcd: true,
     purpose: 'Lists the members, for a member that is starting',
@@ -55,6 +58,7 @@ export const PEER_ROUTES = {
     path: '/members/promote/',
     suffix: '{decimal id}',
     methods: ['POST'],
+    maxResponseBytes: MEMBER_LIST_BYTES,
     contentType: JSON_TYPE,
     isRouted: true,
     isOnce: true,
@@ -167,12 +171,14 @@ export const PEER_ROUTES = {
     path: '/binnacle/membership',
     suffix: '?of={id}',
     methods: ['GET'],
+    maxResponseBytes: MEMBER_LIST_BYTES,
     purpose:
       'On Kubernetes, returns the members, whether a quorum has confirmed them, and whether `id` was removed',
   },
   addMember: {
     path: '/binnacle/members/add',
     methods: ['POST'],
+    maxResponseBytes: MEMBER_LIST_BYTES,
     contentType: JSON_TYPE,
     auditVerb: 'member-add',
     purpose: 'On Kubernetes, adds the calling pod as a learner',
@@ -180,6 +186,7 @@ export const PEER_ROUTES = {
   removeMember: {
     path: '/binnacle/members/remove',
     methods: ['POST'],
+    maxResponseBytes: MEMBER_LIST_BYTES,
     contentType: JSON_TYPE,
     auditVerb: 'member-remove',
     purpose: 'On Kubernetes, removes the member of a pod that leaves or has lost its data',
@@ -187,6 +194,7 @@ export const PEER_ROUTES = {
   survey: {
     path: '/binnacle/survey',
     methods: ['GET'],
+    maxResponseBytes: MEMBER_LIST_BYTES,
     passesAnyMethod: true,
     purpose: "Returns the member's identity and log position, for restores and `binnacle recover`",
   },

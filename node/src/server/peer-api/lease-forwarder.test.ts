@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { EtcdError, NO_MEMBER, utf8FromText } from '../../base/index.ts';
+import { EtcdError, NO_MEMBER } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { NotPrimaryError } from '../../lease/index.ts';
 import { LeaseTimeToLiveResponse } from '../../wire/gen/rpc.ts';
@@ -33,6 +33,8 @@ function setUp() {
     },
     membership: { get: (id: bigint) => (id === OTHER ? { id } : undefined) },
     onFirstCommit() {},
+    linearizableRead: async () => void happened.push('read index'),
+    leases: { mustFind: () => ({ sortedKeys: () => [happened.at(-1)] }) },
     caughtUp: async () => void happened.push('caught up'),
     timekeeper: {
       renew: async () => is.renew(),
@@ -47,13 +49,8 @@ function setUp() {
       happened.push(`asked ${leader.id} for ${id}`);
       return is.renewThere();
     },
-    leaseTimeToLive: async (_: unknown, id: bigint, keys: boolean) =>
-      LeaseTimeToLiveResponse.create({
-        ttl: 6,
-        grantedTtl: 12,
-        id,
-        keys: keys ? [utf8FromText('clé')] : [],
-      }),
+    leaseTimeToLive: async (_: unknown, id: bigint) =>
+      LeaseTimeToLiveResponse.create({ ttl: 6, grantedTtl: 12, id }),
   };
   // The forwarder uses only these fields.
   const leases = new LeaseForwarder(member as unknown as Member, calls as unknown as PeerCalls);
@@ -127,8 +124,8 @@ describe('on a follower', () => {
     is.leader = OTHER;
     expect(await leases.renew(7n)).toBe(20);
     expect(happened).toEqual(['asked 2 for 7']);
-    // Keys are latin1, one character per byte.
-    const keys = [Buffer.from('clé').toString('latin1')];
+    // The keys are this member's own, once it has caught up.
+    const keys = ['read index'];
     expect(await leases.timeToLive(7n, true, CALLER)).toEqual({ ttl: 6, grantedTtl: 12, keys });
     expect(await leases.timeToLive(7n, false, CALLER)).toEqual({
       ttl: 6,

@@ -3,7 +3,6 @@ import {
   EtcdError,
   FairQueue,
   NO_MEMBER,
-  latin1FromBytes,
   type LeaseId,
   pause,
   type QueuedCaller,
@@ -54,14 +53,19 @@ export class LeaseForwarder {
     const forward = async (leader: ClusterMember): Promise<LeaseTimes> => {
       if (clock.monotonicMs() >= deadlineMs) throw new EtcdError('Timeout');
       if (leader.id !== this.member.leader) throw new EtcdError('LeaderChanged');
-      const times = await this.withinTerm(this.calls.leaseTimeToLive(leader, id, keys));
-      const { ttl, grantedTtl, keys: attached } = times;
-      return { ttl, grantedTtl, keys: attached.map(latin1FromBytes) };
+      const { ttl, grantedTtl } = await this.withinTerm(this.calls.leaseTimeToLive(leader, id));
+      return { ttl, grantedTtl, keys: keys ? await this.keysOf(id) : [] };
     };
     return this.onLeader(
       () => this.member.timekeeper.timeLeft(id, keys),
       (leader) => this.queries.run(caller, () => forward(leader)),
     );
+  }
+
+  /** Every member has the keys, so the leader need not build a list of any size for a peer. */
+  private async keysOf(id: LeaseId): Promise<string[]> {
+    await this.member.linearizableRead();
+    return this.member.leases.mustFind(id).sortedKeys();
   }
 
   /** A leader that has lost power never responds, so stop waiting when its successor is ready. */

@@ -178,12 +178,8 @@ export class PeerCalls {
   }
 
   /** @throws EtcdError LeaseNotFound; Error if the leader is unreachable */
-  async leaseTimeToLive(
-    leader: ClusterMember,
-    id: LeaseId,
-    keys: boolean,
-  ): Promise<LeaseTimeToLiveResponse> {
-    const request = LeaseTimeToLiveRequest.create({ id, keys });
+  async leaseTimeToLive(leader: ClusterMember, id: LeaseId): Promise<LeaseTimeToLiveResponse> {
+    const request = LeaseTimeToLiveRequest.create({ id });
     const body = encode(LeaseInternalRequest, { leaseTimeToLiveRequest: request });
     const response = await this.post(PEER_ROUTES.leaseTimeToLive, leader, body);
     if (response.status === 404) throw new EtcdError('LeaseNotFound');

@@ -8,7 +8,7 @@ import {
   StatusError,
   textFromUtf8,
 } from '../../base/index.ts';
-import { jsonFromMembers } from '../../apply/index.ts';
+import { jsonFromMembers, sizeOfLeaseKeys } from '../../apply/index.ts';
 import { stoppedPeerIn } from '../../wire/member-states.ts';
 import { DecodeError, decode, encode } from '../../wire/index.ts';
 import { LeaseInternalRequest, LeaseInternalResponse } from '../../wire/gen/lease.ts';
@@ -39,14 +39,17 @@ import {
 } from '../../peer/index.ts';
 import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 
+const SHORT_LIST_BYTES = 256 * 1024;
+
 export function peerEndpoints(member: Member, serverVersion: string = ETCD_VERSION): Endpoint[] {
   const routes = PEER_ROUTES;
+  const longLists = new Set<EndpointRequest>();
   return withFailure(failure, [
     endpoint(routes.members, () => json(jsonFromMembers(member.membership.list()))),
     endpoint(routes.promote, ({ path }) => promote(member, path)),
     endpoint(routes.hashKv, (request) => hashKv(member, request)),
     endpoint(routes.renewLease, (request) => renew(member, request)),
-    endpoint(routes.leaseTimeToLive, (request) => timeToLive(member, request)),
+    endpoint(routes.leaseTimeToLive, (request) => timeToLive(member, request, longLists)),
     endpoint(routes.renewLeases, (request) => renewAll(member, request)),
     endpoint(routes.peerReport, ({ path }) => peerReport(member, path)),
     endpoint(routes.stopped, (request) => peerStopped(member, request)),
@@ -172,17 +175,32 @@ async function renewAll(member: Member, request: EndpointRequest): Promise<Endpo
   return { status: 200, type: 'application/octet-stream', body: bytesFromTtls(ttls) };
 }
 
-async function timeToLive(member: Member, request: EndpointRequest): Promise<EndpointResponse> {
+/**
+ * etcd asks for the keys too. Peers have no share of the clients' memory budget, so they get one
+ * long list at a time, and retry after a rejection.
+ */
+async function timeToLive(
+  member: Member,
+  request: EndpointRequest,
+  longLists: Set<EndpointRequest>,
+): Promise<EndpointResponse> {
   const { leaseTimeToLiveRequest } = decode(LeaseInternalRequest, await request.body());
   if (leaseTimeToLiveRequest === undefined) return plain(400, 'error unmarshalling request\n');
   const { id, keys } = leaseTimeToLiveRequest;
-  const left = await member.timekeeper.timeLeft(id, keys);
+  const left = await member.timekeeper.timeLeft(id, false);
+  const size = keys ? sizeOfLeaseKeys(member.leases, id) : undefined;
+  if (size !== undefined && size.heapBytes + size.bufferBytes > SHORT_LIST_BYTES) {
+    if (longLists.size > 0) return plain(503, 'another long list of keys is being sent\n');
+    member.admitResult(size);
+    if (request.onClosed !== undefined) longLists.add(request);
+    request.onClosed?.(() => longLists.delete(request));
+  }
   const response = LeaseTimeToLiveResponse.create({
     header: ResponseHeader.create(),
     id,
     ttl: left.ttl,
     grantedTtl: left.grantedTtl,
-    keys: left.keys.map(bytesFromLatin1),
+    keys: keys ? member.leases.mustFind(id).sortedKeys().map(bytesFromLatin1) : [],
   });
   return protobuf(encode(LeaseInternalResponse, { leaseTimeToLiveResponse: response }));
 }

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import {
   createServer,
   request as httpRequest,
@@ -82,6 +83,8 @@ beforeEach(async () => {
     membership,
     store: fake.store,
     timekeeper: fake.timekeeper,
+    leases: fake.leaseTable,
+    admitResult: () => {},
     linearizableRead: orFail,
     stored: () => ({ storageVersion: '' }),
     promoteHere: async (id: bigint) => {
@@ -284,6 +287,23 @@ describe('leases', () => {
       grantedTtl: 10,
       keys: keys ? [Buffer.from('a')] : [],
     });
+  });
+
+  test('send one long list of keys at a time', async () => {
+    for (let i = 0; i < 20; i++) await fake.put(String(i).padEnd(1e6), '', LEASE);
+    const { port } = server.address() as AddressInfo;
+    const unread = httpRequest({
+      host: '127.0.0.1',
+      port,
+      method: 'POST',
+      path: '/leases/internal',
+    });
+    await once(unread.end(question(LEASE, true)), 'response');
+    const statusOf = async (keys: boolean) =>
+      (await ask('POST', '/leases/internal', question(LEASE, keys))).status;
+    expect([await statusOf(true), await statusOf(false)]).toEqual([503, 200]);
+    unread.destroy();
+    await expect.poll(() => statusOf(true)).toBe(200);
   });
 
   test('that do not exist return 404', async () => {
