@@ -6,7 +6,7 @@ import { GrpcStatus } from '../../base/errors.ts';
 import type { CallEnvironment, MethodEntry } from '../grpc/environment.ts';
 import {
   bodyOf,
-  holdMore,
+  addOrReject,
   type HttpHead,
   type HttpRequest,
   type HttpResponder,
@@ -19,6 +19,7 @@ import { JsonConverter } from './json-responses.ts';
 import { JsonValues } from './json-values.ts';
 import { methodAt } from './routes.ts';
 import { SocketOutput, messagesOf, withToken } from './web-socket.ts';
+import { Charge } from '../memory/charge.ts';
 
 /** Allows for base64, which adds a third, and for field names. */
 const JSON_PART = 2;
@@ -77,7 +78,8 @@ export class JsonGateway {
       accepted.on('error', () => accepted.terminate());
       accepted.once('close', () => head.reservation?.close());
       const messages = messagesOf(accepted, socket, hold, reservationFor(head, entry));
-      const values = valuesOf(messages, this.maxBodyBytes, (bytes) => holdMore(hold, bytes));
+      const charge = new Charge(hold);
+      const values = valuesOf(messages, this.maxBodyBytes, (bytes) => addOrReject(charge, bytes));
       void this.run(entry, withToken(head), output, values, (gone) => accepted.once('close', gone));
     });
   }

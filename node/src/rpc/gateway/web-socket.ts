@@ -9,6 +9,7 @@ import type { MemoryAccount } from '../memory/account.ts';
 import type { Reservation } from '../memory/reservation.ts';
 import { errorJson } from './http-output.ts';
 import type { CallOutput } from './json-call.ts';
+import { Charge } from '../memory/charge.ts';
 
 /** `send` returns false above this size, and `drained` resolves below half of it. */
 const QUEUE_BYTES = 128 * 1024;
@@ -88,6 +89,7 @@ export function messagesOf(
   hold: MemoryAccount,
   reservation?: Reservation,
 ): AsyncIterable<Uint8Array> {
+  const charge = new Charge(hold);
   let receivedBytes = 0;
   /** The value of `receivedBytes` at the end of each queued message. */
   const ends: number[] = [];
@@ -97,7 +99,7 @@ export function messagesOf(
   raw.prependListener('data', (chunk: Buffer) => {
     if (upload === undefined) {
       receivedBytes += chunk.length;
-      if (!hold.tryAdd(chunk.length)) hold.evict();
+      if (!charge.tryAdd(chunk.length)) hold.evict();
     } else if ((uploadedBytes += chunk.length) > upload.bytes) {
       void upload.reserve(2 * uploadedBytes)?.then(() => socket.resume());
       if (upload.isWaiting) socket.pause();
@@ -113,7 +115,7 @@ export function messagesOf(
     if (upload) uploadedBytes -= CONTROL_HEAD_BYTES + data.length;
     const bytes = Math.min(CONTROL_HEAD_BYTES + data.length, receivedBytes);
     receivedBytes -= bytes;
-    hold.release(bytes);
+    charge.shrink(bytes);
   };
   socket.on('ping', forget);
   socket.on('pong', forget);
@@ -126,7 +128,7 @@ export function messagesOf(
         // By default, ws delivers each message as a single Buffer.
         yield data as Exclude<RawData, Buffer[] | ArrayBuffer>;
         const end = Math.min(ends.shift() ?? releasedBytes, receivedBytes);
-        hold.release(end - releasedBytes);
+        charge.shrink(end - releasedBytes);
         releasedBytes = end;
       }
     } catch {

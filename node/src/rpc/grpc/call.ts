@@ -23,6 +23,7 @@ import { writeUnaryResponse } from './response-bytes.ts';
 import { Responses } from './responses.ts';
 import { asStatusError, responseBlock, trailersBlock, trailersOnlyBlock } from './status.ts';
 import { MAX_TIMER_MS } from './timeout.ts';
+import { Charge } from '../memory/charge.ts';
 
 /**
  * A cancellation after this long is legitimate. An earlier one may be a rapid reset attack
@@ -62,7 +63,7 @@ export class GrpcCall
   private requests: RequestQueue<unknown> | undefined = undefined;
   /** The memory of the body, and the part of it that no reservation covers. */
   private bodyBytes = 0;
-  private heldBytes = 0;
+  private bodyCharge: Charge | undefined = undefined;
   /** The handler has been called. */
   private started = false;
   private settled = false;
@@ -221,16 +222,13 @@ export class GrpcCall
 
   grow(extra: number): boolean {
     if (this.ended) return false;
-    const { hold } = this.stream.connection;
+    const charge = (this.bodyCharge ??= new Charge(this.stream.connection.hold));
     const reservedBytes = this.isReserved ? (this.reservation?.bytes ?? 0) : 0;
-    const heldBytes = Math.max(0, this.bodyBytes + extra - reservedBytes);
-    if (heldBytes <= this.heldBytes) hold.release(this.heldBytes - heldBytes);
-    else if (!hold.tryAdd(heldBytes - this.heldBytes)) {
+    if (!charge.tryResize(Math.max(0, this.bodyBytes + extra - reservedBytes))) {
       this.reject(GrpcStatus.ResourceExhausted, 'etcdserver: too many requests');
       return false;
     }
     this.bodyBytes += extra;
-    this.heldBytes = heldBytes;
     return true;
   }
 
@@ -306,7 +304,7 @@ export class GrpcCall
 
   private startWithRequest(request: QueuedMessage): void {
     this.started = true;
-    if (!reservesRequest(this.entry)) this.stream.connection.keepOpen(this.stream);
+    if (!reservesRequest(this.entry)) this.stream.charge.keep();
     if (!hasOwnMemory(request)) this.request = undefined;
     if (request.compressed) {
       this.inflate(request.bytes).then(
@@ -347,7 +345,7 @@ export class GrpcCall
   private startBidi(handler: BidiStreamHandler<unknown, unknown>): void {
     this.requests = new RequestQueue(this);
     this.started = true;
-    this.stream.connection.keepOpen(this.stream);
+    this.stream.charge.keep();
     try {
       this.settleWith(handler(this.requests, this, this));
     } catch (error) {
@@ -400,8 +398,8 @@ export class GrpcCall
     if (this.settled) return;
     this.settled = true;
     this.reservation?.close();
-    this.stream.connection.callSettled(this.stream, this.heldBytes);
-    this.heldBytes = 0;
+    this.stream.connection.callSettled(this.stream);
+    this.bodyCharge?.release();
   }
 
   // Responses

@@ -112,5 +112,5 @@ function reject(stream: Stream, subtype: string, rejection: Rejection): void {
     true,
   );
   connection.sender.finish(stream);
-  connection.callSettled(stream, 0);
+  connection.callSettled(stream);
 }

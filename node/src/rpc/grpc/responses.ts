@@ -96,9 +96,9 @@ export abstract class Responses implements ResponseStream<unknown> {
     const { stream } = this;
     const { hold } = stream.connection;
     if (this.ended) release?.();
-    else if (release === undefined) for (const part of parts) hold.refer(part, 1);
+    else if (release === undefined) stream.share(parts);
     else if (message instanceof StreamedMessage) {
-      for (const part of parts) hold.refer(part, 1);
+      stream.share(parts);
       (stream.pooled ??= []).push(message);
     } else {
       const bytes = stream.queuedBytes;

@@ -283,7 +283,7 @@ export class Connection implements PausedConnection {
     this.sender.discard(stream);
     stream.ending = undefined;
     stream.sink?.closed?.();
-    if (--stream.users === 0) this.hold.release(overheadBytes(stream.head));
+    if (--stream.users === 0) stream.charge.release();
     if (this.goneAway) this.endIfDrained();
   }
 
@@ -299,11 +299,10 @@ export class Connection implements PausedConnection {
       this.refuse(streamId, ErrorCode.ProtocolError);
       return;
     }
-    const { maxConcurrentStreams } = this.options;
-    if (
-      Math.max(this.streams.size, this.runningCalls) >= maxConcurrentStreams ||
-      !this.hold.tryAdd(overheadBytes(head))
-    ) {
+    const isFull =
+      Math.max(this.streams.size, this.runningCalls) >= this.options.maxConcurrentStreams;
+    const charge = isFull ? undefined : this.hold.tryCharge(overheadBytes(head));
+    if (charge === undefined) {
       this.refuse(streamId, ErrorCode.RefusedStream);
       return;
     }
@@ -311,6 +310,7 @@ export class Connection implements PausedConnection {
       this,
       streamId,
       head,
+      charge,
       this.windows.initialBytes,
       this.receiver.peer.initialWindowBytes,
     );
@@ -323,16 +323,10 @@ export class Connection implements PausedConnection {
     if (endStream) stream.sink?.frameEnd(true);
   }
 
-  /** Call when a handler starts that may run indefinitely. */
-  keepOpen(stream: Stream): void {
-    stream.isKept = this.hold.tryKeepStream(overheadBytes(stream.head));
-  }
-
-  /** Releases the `bytes` charged for a stream's body after its handler has settled. */
-  callSettled(stream: Stream, bytes: number): void {
+  callSettled(stream: Stream): void {
     this.runningCalls--;
-    if (stream.isKept) this.hold.endStream(overheadBytes(stream.head));
-    this.hold.release(--stream.users === 0 ? bytes + overheadBytes(stream.head) : bytes);
+    if (--stream.users === 0) stream.charge.release();
+    else stream.charge.endKeeping();
   }
 
   /** Resets a stream without opening it. */

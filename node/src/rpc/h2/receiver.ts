@@ -13,6 +13,7 @@ import { malformedTrailers, requestHead } from './request-head.ts';
 import type { Flow } from './fair-scheduler.ts';
 import type { PeerSettings } from './settings.ts';
 import type { Stream } from './stream.ts';
+import { Charge } from '../memory/charge.ts';
 
 export class Receiver implements FrameSink {
   /** A view into the last chunk has been retained. */
@@ -23,6 +24,7 @@ export class Receiver implements FrameSink {
   private readonly abuse: AbuseMeter;
   private readonly control: ControlFrames;
   private headerBlock: HeaderBlock | undefined;
+  private headerCharge: Charge | undefined = undefined;
   private dataStream: Stream | undefined;
   /**
    * For the current DATA frame: whether it had any payload, and its length minus the payload seen
@@ -193,14 +195,14 @@ export class Receiver implements FrameSink {
     this.holdHeaders(end - start);
     if ((flags & Flag.EndHeaders) === 0) return;
     this.headerBlock = undefined;
-    this.connection.hold.release(block.bytes);
+    this.headerCharge?.release();
     this.headerBlockEnds(streamId, block.endStream, block.join(), 0, block.bytes);
   }
 
   /** A header block cannot be skipped, because it changes the decoder's table. */
   private holdHeaders(bytes: number): void {
     const { hold } = this.connection;
-    if (hold.tryAdd(bytes)) return;
+    if ((this.headerCharge ??= new Charge(hold)).tryAdd(bytes)) return;
     hold.evict();
     throw new ConnectionError(ErrorCode.EnhanceYourCalm, 'no memory for headers');
   }

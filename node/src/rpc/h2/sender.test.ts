@@ -9,6 +9,7 @@ import type { Connection } from './connection.ts';
 import type { RequestHead } from './request-head.ts';
 import { FlushQueue, Sender } from './sender.ts';
 import { Stream } from './stream.ts';
+import type { Charge } from '../memory/charge.ts';
 
 /** Records each write. */
 class WrittenSocket extends Duplex {
@@ -112,8 +113,8 @@ test('a one-byte window update unblocks only one stream', async () => {
   const ids = Array.from({ length: 1000 }, (_, i) => 2 * i + 1);
   sender.windowBytes = 0;
   for (const id of ids) {
-    // The sender uses neither the stream's connection nor its head.
-    const stream = new Stream({} as Connection, id, {} as RequestHead, 0, 100);
+    // The sender uses none of the stream's connection, head and charge.
+    const stream = new Stream({} as Connection, id, {} as RequestHead, {} as Charge, 0, 100);
     stream.queue.push(Buffer.alloc(10));
     stream.queuedBytes = 10;
     Object.defineProperty(stream, 'localClosed', { get: () => (looks++, false) });

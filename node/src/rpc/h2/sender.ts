@@ -220,7 +220,7 @@ export class Sender implements DelayedFrameSender {
     const begunBytes = firstOffset > 0 ? (queue[0] as Uint8Array).length : 0;
     const otherBytes = heldFor(stream) - begunBytes;
     const { hold } = this;
-    for (const part of queue) hold.refer(part, -1);
+    stream.shared?.release();
     empty(queue);
     stream.queuedBytes = 0;
     stream.firstOffset = 0;
@@ -415,7 +415,7 @@ export class Sender implements DelayedFrameSender {
     if (left <= capacity) {
       this.push(stream.firstOffset === 0 ? part : part.subarray(stream.firstOffset));
       stream.firstOffset = 0;
-      if (stream.lent === undefined) this.hold.refer(part, -1);
+      stream.shared?.sent(part);
       if (stream.pooled !== undefined) this.releaseAfterWrite(stream.pooled, part);
       return left;
     }

@@ -2,6 +2,8 @@
 import { randomInt } from 'node:crypto';
 import { IdMap } from '../../base/id-map.ts';
 import type { StreamedMessage } from '../../wire/encoded.ts';
+import type { Charge } from '../memory/charge.ts';
+import { SharedParts, isWorthSharing } from '../memory/shared-parts.ts';
 import type { Connection } from './connection.ts';
 import type { RequestHead } from './request-head.ts';
 
@@ -44,8 +46,8 @@ export class Stream {
   sink: StreamSink | undefined = undefined;
   /** Reference count: the connection until the stream closes, and the handler until it settles. */
   users = 2;
-  /** The stream's headers are charged as an open stream instead of as a request. */
-  isKept = false;
+  /** The stream and its headers. */
+  readonly charge: Charge;
   /** Bytes the client may still send, and bytes received but not yet consumed. */
   receiveWindow: number;
   unconsumedBytes = 0;
@@ -60,6 +62,7 @@ export class Stream {
   readonly queue: Uint8Array[] = [];
   firstOffset = 0;
   queuedBytes = 0;
+  shared: SharedParts | undefined = undefined;
   /** Set if the queued response is in pooled memory. */
   lent: LentMemory | undefined = undefined;
   /** The queued messages that are in pooled memory, oldest first. */
@@ -76,13 +79,22 @@ export class Stream {
     connection: Connection,
     id: number,
     head: RequestHead,
+    charge: Charge,
     receiveWindow: number,
     sendWindow: number,
   ) {
     this.connection = connection;
     this.id = id;
     this.head = head;
+    this.charge = charge;
     this.receiveWindow = receiveWindow;
     this.sendWindow = sendWindow;
+  }
+
+  /** Marks parts of the queue as ones that other streams may send too. */
+  share(parts: readonly Uint8Array[]): void {
+    for (const part of parts)
+      if (isWorthSharing(part))
+        (this.shared ??= new SharedParts(this.connection.hold.budget.ledger)).add(part);
   }
 }

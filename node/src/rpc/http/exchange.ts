@@ -2,8 +2,8 @@
 // HTTP/1.1 and HTTP/2.
 import { concatBytes } from '../../base/bytes.ts';
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
-import type { MemoryAccount } from '../memory/account.ts';
 import type { Reservation } from '../memory/reservation.ts';
+import type { Charge } from '../memory/charge.ts';
 
 /** A request without its body. */
 export interface HttpHead {
@@ -65,13 +65,9 @@ export const clientDisconnected = (): StatusError =>
 export const tooManyRequests = (): StatusError =>
   new StatusError(GrpcStatus.ResourceExhausted, 'etcdserver: too many requests');
 
-/**
- * Charges `bytes`, or releases them if negative.
- * @throws StatusError ResourceExhausted
- */
-export function holdMore(hold: MemoryAccount, bytes: number): void {
-  if (bytes < 0) hold.release(-bytes);
-  else if (!hold.tryAdd(bytes)) throw tooManyRequests();
+/** @throws StatusError ResourceExhausted */
+export function addOrReject(charge: Charge, bytes: number): void {
+  if (!charge.tryAdd(bytes)) throw tooManyRequests();
 }
 
 /**

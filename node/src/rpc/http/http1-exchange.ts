@@ -5,11 +5,12 @@ import { CALL_BYTES, type MemoryAccount } from '../memory/account.ts';
 import { Reservation } from '../memory/reservation.ts';
 import {
   clientDisconnected,
-  holdMore,
+  addOrReject,
   type HttpHead,
   type HttpRequest,
   type HttpResponder,
 } from './exchange.ts';
+import type { Charge } from '../memory/charge.ts';
 
 /** Per-connection state. */
 export interface Http1Connection {
@@ -65,22 +66,26 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   private readonly response: ServerResponse;
   private body: AsyncIterator<Buffer> | undefined = undefined;
   private isReading = false;
-  /** Retained request bytes. */
-  private heldBytes = CALL_BYTES;
-  private isKept = false;
+  /** The call, and the part of its request that is retained. */
+  private readonly charge: Charge;
   private unsentBytes = 0;
   /** The response is written in pieces, and has a known length. */
   private hasLength = false;
 
-  constructor(incoming: IncomingMessage, response: ServerResponse, client: Http1Connection) {
+  constructor(
+    incoming: IncomingMessage,
+    response: ServerResponse,
+    client: Http1Connection,
+    charge: Charge,
+  ) {
     super(incoming, client);
+    this.charge = charge;
     this.response = response;
     response.on('error', () => response.destroy());
     client.exchanges.add(this);
     response.once('close', () => {
       client.exchanges.delete(this);
-      if (this.isKept) client.hold.endStream(CALL_BYTES);
-      client.hold.release(this.heldBytes);
+      charge.release();
       this.sent(this.unsentBytes);
       this.reservation.close();
     });
@@ -111,15 +116,14 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   }
 
   keepOpen(): void {
-    const { hold, exchanges } = this.client;
+    const { exchanges } = this.client;
     // Pipelined requests are not open yet.
-    if (exchanges.has(this) && exchanges.size === 1) this.isKept = hold.tryKeepStream(CALL_BYTES);
+    if (exchanges.has(this) && exchanges.size === 1) this.charge.keep(CALL_BYTES);
   }
 
   hold(bytes: number): void {
     if (this.response.closed) throw clientDisconnected();
-    holdMore(this.client.hold, bytes);
-    this.heldBytes += bytes;
+    addOrReject(this.charge, bytes);
   }
 
   /** A write can complete after the response has closed and released everything. */

@@ -84,11 +84,12 @@ export class Http1Front {
         return;
       }
       const client = this.clientOf(request.socket);
-      if (!client.hold.tryAdd(CALL_BYTES)) {
+      const charge = client.hold.tryCharge(CALL_BYTES);
+      if (charge === undefined) {
         client.hold.evict();
         return;
       }
-      const exchange = new Exchange1(request, response, client);
+      const exchange = new Exchange1(request, response, client, charge);
       serve(handler, exchange, exchange, logger);
     });
   }

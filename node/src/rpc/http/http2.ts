@@ -7,13 +7,14 @@ import type { Stream, StreamSink } from '../h2/stream.ts';
 import { Reservation } from '../memory/reservation.ts';
 import {
   clientDisconnected,
-  holdMore,
+  addOrReject,
   tooManyRequests,
   type HttpHandler,
   type HttpRequest,
   type HttpResponder,
 } from './exchange.ts';
 import { serve } from './http1.ts';
+import { Charge } from '../memory/charge.ts';
 
 const QUEUE_BYTES = 128 * 1024;
 const NO_TRAILERS = new Uint8Array(0);
@@ -36,7 +37,7 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
   private readonly stream: Stream;
   /** Received but unread parts of the body. */
   private readonly parts: Uint8Array[] = [];
-  private heldBytes = 0;
+  private readonly charge: Charge;
   private bodyComplete = false;
   private bodyRefused = false;
   private wakeReader: (() => void) | undefined = undefined;
@@ -48,6 +49,7 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
 
   constructor(stream: Stream) {
     this.stream = stream;
+    this.charge = new Charge(stream.connection.hold);
     this.reservation = new Reservation(stream.connection.hold);
     this.method = stream.head.method;
     this.url = stream.head.path;
@@ -82,7 +84,7 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
       if (this.parts.length > 0) {
         const all = concatBytes(this.parts);
         this.parts.length = 0;
-        this.release(all.length);
+        this.charge.shrink(all.length);
         return all;
       }
       if (this.bodyComplete) return undefined;
@@ -94,29 +96,22 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
   }
 
   keepOpen(): void {
-    if (!this.gone && !this.ended) this.stream.connection.keepOpen(this.stream);
+    if (!this.gone && !this.ended) this.stream.charge.keep();
   }
 
   hold(bytes: number): void {
     if (this.gone || this.ended) throw clientDisconnected();
-    holdMore(this.stream.connection.hold, bytes);
-    this.heldBytes += bytes;
-  }
-
-  private release(bytes: number): void {
-    this.stream.connection.hold.release(bytes);
-    this.heldBytes -= bytes;
+    addOrReject(this.charge, bytes);
   }
 
   // StreamSink
 
   data(bytes: Uint8Array, start: number, end: number): false {
     if (this.ended || this.bodyRefused) return false;
-    if (!this.stream.connection.hold.tryAdd(end - start)) {
+    if (!this.charge.tryAdd(end - start)) {
       this.bodyRefused = true;
       return false;
     }
-    this.heldBytes += end - start;
     this.parts.push(copyBytes(bytes, start, end));
     return false;
   }
@@ -218,7 +213,7 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
     this.parts.length = 0;
     this.reservation.close();
     this.flushed();
-    this.stream.connection.callSettled(this.stream, this.heldBytes);
-    this.heldBytes = 0;
+    this.stream.connection.callSettled(this.stream);
+    this.charge.release();
   }
 }

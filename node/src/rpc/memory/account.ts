@@ -1,6 +1,7 @@
 // What one connection holds of the budget.
 import type { Socket } from 'node:net';
 import { holderOf, type Holder } from '../../base/shared-budget.ts';
+import { Charge } from './charge.ts';
 import { Balance, PARTS, type Ledger } from './ledger.ts';
 import { Progress } from './progress.ts';
 import type { Waiter, WaitQueue } from './wait-queue.ts';
@@ -118,10 +119,16 @@ export class MemoryAccount {
     return true;
   }
 
-  /**
-   * Charges part of a request that cannot wait, unless the connection would hold more than is left.
-   */
-  tryAdd(bytes: number): boolean {
+  /** Charges part of a request that cannot wait. Undefined if there is no memory for it. */
+  tryCharge(bytes: number): Charge | undefined {
+    const charge = new Charge(this);
+    return charge.tryResize(bytes) ? charge : undefined;
+  }
+
+  // The next four are for Charge, which pairs them.
+
+  /** Fails if the connection would hold more than is left. */
+  tryAddRequest(bytes: number): boolean {
     const { ledger } = this;
     if (this.isClosed) return false;
     const wantedBytes = this.balance.requestBytes + bytes;
@@ -129,14 +136,14 @@ export class MemoryAccount {
       this.budget.onRejected();
       return false;
     }
-    this.release(-bytes);
+    ledger.addRequest(this.balance, bytes);
     return true;
   }
 
-  release(bytes: number): void {
-    if (this.isClosed) return;
+  releaseRequest(bytes: number): void {
+    if (this.isClosed || bytes === 0) return;
     this.ledger.addRequest(this.balance, -bytes);
-    if (bytes > 0) this.onReleased();
+    this.onReleased();
   }
 
   /**
@@ -185,11 +192,6 @@ export class MemoryAccount {
     if (bytes < 0) this.onReleased();
   }
 
-  /** See `Ledger.refer`. */
-  refer(buffer: Uint8Array, change: 1 | -1): void {
-    this.ledger.refer(buffer, change);
-  }
-
   /** Closes the connection. */
   evict(reason: EvictionReason = 'overflow'): void {
     if (this.isClosed) return;
@@ -202,7 +204,7 @@ export class MemoryAccount {
   close(): void {
     const { balance } = this;
     this.endStream(balance.streamBytes);
-    this.release(balance.requestBytes);
+    this.releaseRequest(balance.requestBytes);
     this.addResponse(-balance.responseBytes);
     this.ledger.addConnection(balance, -balance.connectionBytes);
     this.isClosed = true;

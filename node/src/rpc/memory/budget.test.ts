@@ -7,6 +7,8 @@ import { MemoryAccount } from './account.ts';
 import { ProcessBudget } from './budget.ts';
 import { Reservation } from './reservation.ts';
 import { expectBalanced } from './testing/balanced.ts';
+import { Charge } from './charge.ts';
+import { SharedParts } from './shared-parts.ts';
 
 const MB = 1_000_000;
 const times = <T>(count: number, make: () => T): T[] => Array.from({ length: count }, make);
@@ -45,7 +47,11 @@ test('the budget follows the headroom, and small calls proceed when it has shrun
   headroomBytes = 0;
   const small = reserve(open('b'), MB);
   const large = reserve(open('c'), 20 * MB);
-  expect([small.isWaiting, large.isWaiting, open('d').tryAdd(MB)]).toEqual([false, true, true]);
+  expect([small.isWaiting, large.isWaiting, open('d').tryCharge(MB) !== undefined]).toEqual([
+    false,
+    true,
+    true,
+  ]);
   headroomBytes = 1000 * MB;
   await pass(2);
   expect(large.isWaiting).toBe(false);
@@ -97,7 +103,7 @@ test('a flood of streams is charged as requests, and rejected', () => {
   const { open, budget } = setUp();
   const account = open('a');
   const { totals } = budget.ledger;
-  while (account.tryAdd(4000)) account.tryKeepStream(4000);
+  for (let charge; (charge = account.tryCharge(4000));) charge.keep();
   expect([totals.streamBytes, budget.heldBytes < 200 * MB]).toEqual([160 * MB, true]);
   account.close();
   expect([totals.streamBytes, totals.requestBytes, budget.heldBytes]).toEqual([0, 0, 0]);
@@ -135,10 +141,12 @@ test('a buffer that many responses share counts once', () => {
   const { open, budget } = setUp();
   const event = new Uint8Array(MB);
   const accounts = times(100, () => open('a', MB));
-  for (const account of accounts) account.refer(event, 1);
-  for (const account of accounts) {
+  const queues = accounts.map((account) => ({ account, shared: new SharedParts(budget.ledger) }));
+  for (const { shared } of queues) shared.add(event);
+  for (const { account, shared } of queues) {
     expect(budget.heldBytes).toBe(MB);
-    account.refer(event, -1);
+    shared.sent(event);
+    shared.release();
     account.addResponse(-MB);
   }
   expect(budget.heldBytes).toBe(0);
@@ -146,9 +154,9 @@ test('a buffer that many responses share counts once', () => {
 
 test('unfinished requests that fill the budget are evicted, and idle watches are not', async () => {
   const { open, pass, evicted } = setUp();
-  times(3000, () => open('watcher').tryAdd(3000));
-  while (open('a').tryAdd(MB));
-  for (let i = 0; i < 12; i++, await pass(1)) open('b').tryAdd(2 * MB);
+  times(3000, () => open('watcher').tryCharge(3000));
+  while (open('a').tryCharge(MB));
+  for (let i = 0; i < 12; i++, await pass(1)) open('b').tryCharge(2 * MB);
   expect(new Set(evicted)).toEqual(new Set(['a']));
 });
 
@@ -171,17 +179,19 @@ test('the accounts add up after every step, and to zero at the end', async () =>
       const { budget, open, pass } = setUp();
       const accounts = ['a', 'a', 'b', 'c'].map((host) => open(host));
       const calls = [...accounts, ...accounts].map((account) => new Reservation(account));
+      const charges = calls.map(({ account }) => new Charge(account));
       for (const { action, at, bytes } of steps) {
         const call = calls[at % calls.length]!;
         const { account } = call;
+        const charge = charges[at % calls.length]!;
         await [
           () => void call.reserve(bytes),
           () => void call.reserve(call.bytes + bytes),
           () => call.tryReserve(bytes),
           () => call.release(),
           () => call.setReceiving(bytes < MB),
-          () => account.tryAdd(bytes) && account.tryKeepStream(bytes),
-          () => account.release(Math.min(bytes, account.balance.requestBytes)),
+          () => charge.tryAdd(bytes) && charge.keep(bytes),
+          () => (bytes < MB ? charge.shrink(bytes) : charge.release()),
           () => account.tryAddResponse(bytes, call.bytes),
           () => account.addResponse(-Math.min(bytes, account.balance.responseBytes)),
           () => bytes === MB && account.evict(),
@@ -189,6 +199,8 @@ test('the accounts add up after every step, and to zero at the end', async () =>
         ][action]!();
         expectBalanced(budget, accounts);
       }
+      for (const charge of [...charges, ...charges]) charge.release();
+      expect(budget.ledger.totals).toMatchObject({ requestBytes: 0, streamBytes: 0 });
       for (const one of [...calls, ...accounts]) one.close();
       expectBalanced(budget);
       expect([budget.heldBytes, budget.queue.size, budget.accounts.size]).toEqual([0, 0, 0]);

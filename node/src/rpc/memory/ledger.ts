@@ -11,8 +11,6 @@ export const PARTS = 8;
  */
 const COMMON_PARTS = 6;
 const SAMPLE_MS = 20;
-/** Looking up smaller buffers would cost more than sharing them saves. */
-const SHARED_BYTES = 16 * 1024;
 
 export interface LedgerOptions {
   readonly clock: Clock;
@@ -127,12 +125,15 @@ export class Ledger {
     this.uploadsByAccount.add(account, bytes);
   }
 
-  /** Marks a charged buffer as one that other responses may contain, or with -1 as sent. */
-  refer(buffer: Uint8Array, change: 1 | -1): void {
-    if (buffer.length < SHARED_BYTES) return;
-    const others = this.references.of(buffer) + Math.min(change, 0);
-    if (others >= 0) this.referencesByBuffer.add(buffer, change);
-    if (others > 0) this.duplicateBytes += change * buffer.length;
+  /** Marks a charged buffer as one that other responses may contain. See SharedParts. */
+  addReference(buffer: Uint8Array): void {
+    if (this.references.of(buffer) > 0) this.duplicateBytes += buffer.length;
+    this.referencesByBuffer.add(buffer, 1);
+  }
+
+  removeReference(buffer: Uint8Array): void {
+    this.referencesByBuffer.add(buffer, -1);
+    if (this.references.of(buffer) > 0) this.duplicateBytes -= buffer.length;
   }
 
   private get usedBytes(): number {
