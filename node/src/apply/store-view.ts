@@ -36,6 +36,10 @@ export interface WriteView extends ReadView {
 export interface Store extends ReadView {
   /** A fast estimate of the number of keys in a range. */
   roughCount(key: Uint8Array, rangeEnd: Uint8Array | undefined): number;
+  /** The total length of the keys in a range. It visits each. */
+  keyBytesIn(key: Uint8Array, rangeEnd: Uint8Array): number;
+  /** The stored size of the latin1 keys [from, to). */
+  sizeOf(from: string, to: string): { readonly liveBytes: number };
   beginWrite(): WriteView;
   /**
    * Compacts logically before returning. The promise resolves when the physical compaction

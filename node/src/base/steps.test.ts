@@ -41,6 +41,8 @@ test('yields to the event loop when a slice’s time is up', async () => {
     }
     return 'done';
   }
-  expect(await runInSlices(work(), clock, 4, (ms) => happened.push(`after ${ms}`))).toBe('done');
+  expect(await runInSlices(work(), clock, 4, (ms) => void happened.push(`after ${ms}`))).toBe(
+    'done',
+  );
   expect(happened.join(' ')).toBe('0 1 after 4 pause 2 3 after 4 pause 4');
 });

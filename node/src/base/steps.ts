@@ -15,7 +15,7 @@ export async function runInSlices<T>(
   steps: Steps<T>,
   clock: Clock,
   sliceMs: number,
-  pausing: (workedMs: number) => void = () => {},
+  pausing: (workedMs: number) => Promise<void> | void = () => {},
 ): Promise<T> {
   for (;;) {
     const beganMs = clock.monotonicMs();
@@ -25,8 +25,7 @@ export async function runInSlices<T>(
       if (step.done === true) return step.value;
       workedMs = clock.monotonicMs() - beganMs;
     } while (workedMs < sliceMs);
-    pausing(workedMs);
-    await clock.yieldNow();
+    await Promise.all([pausing(workedMs), clock.yieldNow()]);
   }
 }
 

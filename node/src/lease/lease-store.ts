@@ -6,7 +6,9 @@ import type { MvccStore } from '../storage/index.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseTable } from './table.ts';
 
-const KEYS_PER_STEP = 200;
+/** A step deletes about 200 short keys. */
+const STEP_BYTES = 200 * 1024;
+const KEY_BYTES = 1024;
 
 export interface LeaseStore {
   lookup(id: LeaseId): Lease | undefined;
@@ -45,9 +47,12 @@ export function leaseStoreOf(table: LeaseTable, store: Pick<MvccStore, 'beginWri
     sortedKeysInSteps: (id) => sortInSteps([...table.mustFind(id).keys]),
     *revokeInSteps(id, keys) {
       const txn = store.beginWrite();
-      for (const [at, key] of keys.entries()) {
+      let stepBytes = STEP_BYTES;
+      for (const key of keys) {
         txn.deleteKey(key);
-        if (at % KEYS_PER_STEP !== 0) continue;
+        stepBytes += Math.max(key.length, KEY_BYTES);
+        if (stepBytes < STEP_BYTES) continue;
+        stepBytes = 0;
         txn.pause();
         yield;
       }

@@ -185,6 +185,12 @@ export class StateMachine {
         if (large !== undefined) return this.applyLarge(large, entries, at, startedMs);
       } else this.applyChange(entry, isNew);
       this.moveTo(entry, isNew);
+      // Short entries can write much, as the deletions of long keys do.
+      const committing = at + 1 < entries.length ? this.backpressure() : undefined;
+      if (committing !== undefined) {
+        this.bound().progressed();
+        return committing.then(() => this.applyFrom(entries, at + 1, startedMs));
+      }
     }
     const endedMs = clock.monotonicMs();
     this.applyTimes.end(endedMs);
@@ -192,6 +198,10 @@ export class StateMachine {
     const tookMs = endedMs - startedMs;
     if (tookMs > this.options.config.warningApplyMs) this.warnSlowApply(entries, tookMs);
     this.bound().progressed();
+    return this.backpressure();
+  }
+
+  private backpressure(): Promise<void> | undefined {
     return this.appliedIndex < (this.options.replayTo ?? 0) || this.backend.isBacklogFull
       ? this.backend.backpressure()
       : undefined;
@@ -222,7 +232,7 @@ export class StateMachine {
       const steps = this.applier.applyInSteps(request, this.isAwaited(request));
       const applied = await runInSlices(steps, clock, this.pace.sliceMs, (sliceMs) => {
         workedMs += sliceMs;
-        pause();
+        return pause();
       });
       const piece = this.observers.work?.begin(undefined) ?? 0;
       this.reportResult(request, applied);

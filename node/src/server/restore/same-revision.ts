@@ -30,6 +30,8 @@ function unwritable(store: Store): Store {
     range: (key, rangeEnd, options) => store.range(key, rangeEnd, options),
     nextPiece: (key, rangeEnd) => store.nextPiece(key, rangeEnd),
     roughCount: (key, rangeEnd) => store.roughCount(key, rangeEnd),
+    keyBytesIn: (key, rangeEnd) => store.keyBytesIn(key, rangeEnd),
+    sizeOf: (from, to) => store.sizeOf(from, to),
     compact: (revision) => store.compact(revision),
     beginWrite: () => view,
     encodedRange() {

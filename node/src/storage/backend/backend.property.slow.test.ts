@@ -184,7 +184,7 @@ class Run {
             const key = latin1FromBytes(numbered(i));
             this.put('key', key, String(serial).padStart(step.valueBytes), true);
             if (i % 30 !== 0) continue;
-            pause();
+            await pause();
             await new Promise(setImmediate);
           }
           this.isHalfDone = false;

@@ -188,13 +188,17 @@ export class Backend {
 
   /**
    * Runs work that spans several event-loop iterations but must be committed atomically. No commit
-   * starts until it ends, or ever again if it fails. Call `pause` before each yield to spread out
-   * the cost of the commit.
+   * starts until it ends, or ever again if it fails. Await `pause` before each yield: it writes
+   * what has been appended so far, so the work may append more than fits in memory.
    */
-  inOneCommit<T>(work: (pause: () => void) => Promise<T>): Promise<T> {
+  inOneCommit<T>(work: (pause: () => Promise<void>) => Promise<T>): Promise<T> {
     return this.commits.exclusive(async () => {
       try {
-        return await work(() => this.database.commitAhead());
+        return await work(async () => {
+          if (!this.database.serializeAhead()) return;
+          await this.database.writeAhead();
+          await this.checkpoint?.recordAhead();
+        });
       } catch (error) {
         this.commits.fail(error);
         throw error;

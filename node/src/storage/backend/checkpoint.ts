@@ -130,9 +130,26 @@ export class Checkpoint {
    * so that a crash leaves the file ahead of the database instead of behind it. Never rejects.
    */
   record(database: Database): Promise<void> | undefined {
+    const frames = this.takeFrames();
+    return this.current && this.append(this.current, frames, database);
+  }
+
+  /**
+   * Appends the changes so far, ahead of their commit. A start ignores them unless that commit
+   * follows. Never rejects.
+   */
+  async recordAhead(): Promise<void> {
+    const frames = this.takeFrames();
+    const target = this.current;
+    await target?.append(frames).catch(async (error: unknown) => {
+      if (this.current === target) await this.discard(error);
+    });
+  }
+
+  private takeFrames(): Frame[] {
     const frames = this.takeChanges().map(indexFrame);
     for (const frame of frames) this.carried?.push(frame);
-    return this.current && this.append(this.current, frames, database);
+    return frames;
   }
 
   private async append(target: Appender, frames: Frame[], database: Database): Promise<void> {

@@ -26,7 +26,7 @@ import { readMeta } from './read-meta.ts';
 import { scanFreePages } from './scan.ts';
 import { Spill } from './spill.ts';
 import { Tree } from './tree.ts';
-import { writeCommit } from './write-commit.ts';
+import { writeCommit, writePages } from './write-commit.ts';
 
 export interface DatabaseOptions {
   readonly cacheBytes: number;
@@ -56,6 +56,8 @@ const SEQUENTIAL_BUCKET = 'key';
 const REUSED_BYTES = 1024;
 /** Fits the largest value that etcd accepts by default. */
 const PIECE_BYTES = 2 * 1024 * 1024;
+/** Pages that are serialized ahead of their commit are written once there are this many bytes. */
+const AHEAD_BYTES = 4 * 1024 * 1024;
 
 export class Database {
   readonly file: DiskFile;
@@ -77,6 +79,8 @@ export class Database {
   /** A bucket was created or modified since the last commit. */
   isDirty = false;
   private isCommitting = false;
+  /** Part of the open batch is serialized already. */
+  private isAhead = false;
   private isClosing = false;
 
   private constructor(
@@ -209,7 +213,8 @@ export class Database {
    * commit.
    */
   append(name: string, key: Uint8Array, value: Uint8Array): void {
-    const memory = value.length < REUSED_BYTES ? this.slab : this.valueMemory;
+    // Pooled memory would stay taken until the commit, although the value is written before it.
+    const memory = value.length < REUSED_BYTES || this.isAhead ? this.slab : this.valueMemory;
     this.treeForWrite(name).append(this.slab.copy(key), memory.copy(value));
   }
 
@@ -280,12 +285,26 @@ export class Database {
 
   /**
    * Serializes the full pages appended to the sequential bucket ahead of the next commit. Must not
-   * be called during a commit.
+   * be called during a commit. Returns whether it is time for `writeAhead`.
    */
-  commitAhead(): void {
+  serializeAhead(): boolean {
     assert(!this.isCommitting, 'pages are serialized only between commits');
     const tree = this.trees.get(SEQUENTIAL_BUCKET);
     if (tree !== undefined) new Spill(this.store, this.pages, this.pageMemory).tail(tree);
+    this.isAhead = true;
+    return this.store.dirtyBytes >= AHEAD_BYTES;
+  }
+
+  /**
+   * Writes those pages and frees their memory. No commit refers to them yet, so a crash leaves them
+   * free. The next commit syncs them, and must wait until this resolves.
+   */
+  async writeAhead(): Promise<void> {
+    const { highWater } = this.pages;
+    await writePages(this.file, { ...this.meta, highWater }, this.store.dirtyPages());
+    this.store.highWater = highWater;
+    this.store.written();
+    this.pageMemory.reset();
   }
 
   private serialize(): void {
@@ -301,6 +320,7 @@ export class Database {
     if (this.meta.freelistId !== undefined)
       this.pages.release(this.meta.freelistId, this.freelistPages);
     this.freelistPages = 0;
+    this.isAhead = false;
     this.valueMemory.reset();
     this.slab.reset();
     assert(this.pages.highWater >= this.meta.highWater, 'a file never loses pages');

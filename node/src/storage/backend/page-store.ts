@@ -31,6 +31,8 @@ export class PageStore {
   readonly pageBytes: number;
   /** Page count of the latest commit. A higher ID indicates corruption. */
   highWater: number;
+  /** The size of the pages that are serialized but not written. */
+  dirtyBytes = 0;
   /** Detects a reachable page that is also on the free list and would be overwritten. */
   isFree: (id: number) => boolean = () => false;
   /** Called for each damaged page that is found, before the error is thrown. */
@@ -117,6 +119,7 @@ export class PageStore {
     assert(!this.isFree(id) && !this.isFree(id + pages - 1), 'a written page is not free');
     assert(!this.writing.has(id), 'a commit writes a page once');
     this.writing.set(id, page);
+    this.dirtyBytes += bytes.length;
     this.prefetched.forget(id);
   }
 
@@ -125,6 +128,7 @@ export class PageStore {
   }
 
   written(): void {
+    this.dirtyBytes = 0;
     this.writing = new Map(); // clear() would retain the pages until a full collection
     this.ahead.forget();
   }

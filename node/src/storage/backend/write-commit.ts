@@ -24,6 +24,24 @@ export async function writeCommit(
   pages: readonly Page[],
   alongside?: Promise<void>,
 ): Promise<void> {
+  const { root, highWater } = meta;
+  assert(root.id >= FIRST_DATA_PAGE && root.id < highWater, 'the root is a data page of the file');
+  await writePages(file, meta, pages);
+  await file.datasync();
+  const id = meta.txid % 2;
+  if (alongside !== undefined) await alongside;
+  await file.writeAt(encodeMeta(meta, id), id * meta.pageBytes);
+  await file.datasync();
+}
+
+type Extent = Pick<Meta, 'pageBytes' | 'highWater'>;
+
+/** `pages` must be sorted by ID. They have no effect until a commit refers to them. */
+export async function writePages(
+  file: DiskFile,
+  meta: Extent,
+  pages: readonly Page[],
+): Promise<void> {
   assertPlaced(pages, meta);
   await grow(file, meta.highWater * meta.pageBytes);
   const runs = contiguousRuns(pages, meta.pageBytes);
@@ -38,22 +56,16 @@ export async function writeCommit(
       throw error;
     }
   }
-  await file.datasync();
-  const id = meta.txid % 2;
-  if (alongside !== undefined) await alongside;
-  await file.writeAt(encodeMeta(meta, id), id * meta.pageBytes);
-  await file.datasync();
 }
 
 /** A violation would overwrite other data, or make `readMeta` reject the commit. */
-function assertPlaced(pages: readonly Page[], { pageBytes, highWater, root }: Meta): void {
+function assertPlaced(pages: readonly Page[], { pageBytes, highWater }: Extent): void {
   let next = FIRST_DATA_PAGE;
   for (const { id, bytes } of pages) {
     assert(id >= next, 'the pages of a commit overlap neither each other nor a meta page');
     next = id + bytes.length / pageBytes;
   }
   assert(next <= highWater, 'the pages of a commit are below its high-water mark');
-  assert(root.id >= FIRST_DATA_PAGE && root.id < highWater, 'the root is a data page of the file');
 }
 
 async function grow(file: DiskFile, neededBytes: number): Promise<void> {

@@ -209,6 +209,17 @@ export class MvccStore {
     return to === undefined ? 1 : this.state.index.roughCount(from, to);
   }
 
+  /** The total length of the keys in a range. It visits each. */
+  keyBytesIn(key: Uint8Array, rangeEnd: Uint8Array): number {
+    const { from, to = `${from}\0` } = keyRange(key, rangeEnd);
+    let bytes = 0;
+    this.state.index.visit(from, to, this.revision, (name) => {
+      bytes += name.length;
+      return true;
+    });
+    return bytes;
+  }
+
   /**
    * The encoded KeyValue of a latin1 key at a revision, valid until the next write. Undefined if
    * the key did not exist or the revision is compacted.
