@@ -89,7 +89,9 @@ async function tryObject({ kubectl }: Takeover, object: KubernetesObject): Promi
   // A Service has fields that cannot change. The name is checked last, after validation and admission.
   let { code, stderr } = await attempt(object.kind === 'Service' ? 'replace' : 'create');
   if (stderr.includes('(NotFound)')) ({ code, stderr } = await attempt('create'));
-  return code === 0 || stderr.includes('(AlreadyExists)')
+  // Unless the user may bind any role, the server looks for the Role, which a dry run has not created.
+  const lacksRole = object.kind === 'RoleBinding' && stderr.includes('(NotFound)');
+  return code === 0 || lacksRole || stderr.includes('(AlreadyExists)')
     ? []
     : [`${idOf(object)}: ${explain(stderr)}`];
 }
