@@ -72,7 +72,6 @@ export class Backend {
       options,
       commits: this.commits,
       times: this.times,
-      pinned: () => this.pinned(),
       isClosed: () => this.isClosed,
       current: () => this.database,
       record: (next) => checkpoint?.record(next),
@@ -166,17 +165,23 @@ export class Backend {
   /**
    * Backpressure for bulk writers that never yield. Returns undefined while the batch has capacity.
    * Otherwise requests a commit and returns a promise that resolves when the previous commit has
-   * finished.
+   * finished. It also waits for `defragmentationLag`.
    */
   backpressure(): Promise<void> | undefined {
-    if (!this.batch.isLarge) return undefined;
+    if (!this.batch.isLarge) return this.defragmentationLag;
     this.commitNow().catch(() => undefined); // reported by onFatal
-    return this.commits.nextStart;
+    const { nextStart } = this.commits;
+    return this.defragmentationLag?.then(() => nextStart) ?? nextStart;
+  }
+
+  /** Defined while writes are too far ahead of a defragmentation. Resolves when they may resume. */
+  get defragmentationLag(): Promise<void> | undefined {
+    return this.defragmentation.copy?.backpressure;
   }
 
   /** If so, even ordinary writers must wait for `backpressure`. */
   get isBacklogFull(): boolean {
-    return this.batch.isBacklogFull;
+    return this.batch.isBacklogFull || this.defragmentationLag !== undefined;
   }
 
   /** The age of the commit in progress, or 0. */
@@ -282,7 +287,7 @@ export class Backend {
   }
 
   /**
-   * Copies the live data into a new file and swaps it in, without blocking reads or writes. A
+   * Copies the live data into a new file and swaps it in, while reads and writes continue. A
    * failure before the swap leaves the old file in use and rejects; a failure during the swap is
    * fatal, except for a ReplaceDeniedError.
    * @param ownsDisk nothing else writes to the disk, so the copy may use all free space
@@ -331,7 +336,7 @@ export class Backend {
       },
       prune: (from, to, filter) =>
         this.database.prune(name, { from, to }, filter, (leaf, index) => {
-          if (!this.defragmentation.isJournaling) this.batch.wrote(0);
+          if (this.defragmentation.copy === undefined) this.batch.wrote(0);
           else this.recordWrite(name, leaf.key(index), undefined);
         }),
       prefetch: (from, nextKey) => prefetch(this.database.tree(name), from, nextKey),
@@ -343,7 +348,7 @@ export class Backend {
   }
 
   private recordWrite(bucket: string, key: Uint8Array, value: Uint8Array | undefined): void {
-    this.defragmentation.record(bucket, key, value);
+    this.defragmentation.copy?.record(bucket, key, value);
     this.batch.wrote(key.length + (value?.length ?? 0));
   }
 

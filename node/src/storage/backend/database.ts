@@ -39,13 +39,6 @@ export interface DatabaseOptions {
     ((store: PageStore, meta: Meta) => Promise<PageSet | undefined>) | undefined;
 }
 
-/** `value` is undefined for a delete. */
-export interface Write {
-  readonly bucket: string;
-  readonly key: Uint8Array;
-  readonly value: Uint8Array | undefined;
-}
-
 /** The keys of this bucket are revisions, so they always ascend. */
 const SEQUENTIAL_BUCKET = 'key';
 
@@ -237,15 +230,6 @@ export class Database {
     const pruned = pruneTree(tree, range.from, range.to, filter, this.valueMemory, removed);
     if (tree.root !== undefined) this.isDirty = true;
     return pruned;
-  }
-
-  /** Applies writes that were journaled for another file. */
-  replay(entries: readonly Write[]): void {
-    for (const { bucket, key, value } of entries) {
-      if (value === undefined) this.delete(bucket, key);
-      else if (bucket === SEQUENTIAL_BUCKET) this.append(bucket, key, value);
-      else this.put(bucket, key, value);
-    }
   }
 
   /** Sorted bucket names, including uncommitted buckets. */

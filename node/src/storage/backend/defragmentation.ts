@@ -1,10 +1,9 @@
-// Online defragmentation: replaces the backend's file with a compact copy. Concurrent writes are
-// journaled and replayed into the new file.
+// Online defragmentation: replaces the backend's file with a compact copy, while writes continue.
 import { codeOf, createFreeSpaceCheck } from '../../base/index.ts';
 import type { CommitQueue } from './commit-queue.ts';
-import { Database, type Write } from './database.ts';
-import { defragmentInto } from './defragment.ts';
+import { Database } from './database.ts';
 import { ReplaceDeniedError } from './errors.ts';
+import { LiveCopy } from './live-copy.ts';
 import {
   databaseOptions,
   type BackendOptions,
@@ -12,18 +11,18 @@ import {
   type BackendWorld,
 } from './options.ts';
 import { directoryOf, temporaryPath } from './paths.ts';
-import type { BackendSnapshot } from './snapshot.ts';
 
 /** What Windows and SMB shares report if the target of a rename is open. */
 const DENIALS = new Set<unknown>(['EACCES', 'EPERM', 'EBUSY', 'ETXTBSY', 'EEXIST']);
+
+/** The page cache of the new file, until it replaces the old one. */
+const COPY_CACHE_BYTES = 8 * 1024 * 1024;
 
 export interface DefragmentationDeps {
   readonly world: BackendWorld;
   readonly path: string;
   readonly options: BackendOptions;
   readonly commits: CommitQueue;
-  /** Takes a snapshot of the committed state. */
-  readonly pinned: () => BackendSnapshot;
   readonly isClosed: () => boolean;
   readonly times: BackendTimes;
   readonly current: () => Database;
@@ -36,8 +35,9 @@ export interface DefragmentationDeps {
 export class Defragmentation {
   /** Whether the file system denied the last swap, and so will probably deny the next. */
   wasDenied = false;
+  /** Must be told of every write. */
+  copy: LiveCopy | undefined;
   private readonly deps: DefragmentationDeps;
-  private journal: Write[] | undefined;
   private running: Promise<void> | undefined;
 
   constructor(deps: DefragmentationDeps) {
@@ -48,23 +48,10 @@ export class Defragmentation {
     return this.running !== undefined;
   }
 
-  get isJournaling(): boolean {
-    return this.journal !== undefined;
-  }
-
-  record(bucket: string, key: Uint8Array, value: Uint8Array | undefined): void {
-    this.journal?.push({
-      bucket,
-      key: Uint8Array.from(key),
-      value: value && Uint8Array.from(value),
-    });
-  }
-
   /** See Backend.defragment. */
   run(ownsDisk: boolean): Promise<void> {
-    this.running ??= this.copy(ownsDisk).finally(() => {
+    this.running ??= this.rewrite(ownsDisk).finally(() => {
       this.running = undefined;
-      this.journal = undefined;
     });
     return this.running;
   }
@@ -74,70 +61,67 @@ export class Defragmentation {
     await this.running?.catch(() => undefined);
   }
 
-  private async copy(ownsDisk: boolean): Promise<void> {
-    const { world, path, options, commits, pinned, isClosed, times, current } = this.deps;
+  private async rewrite(ownsDisk: boolean): Promise<void> {
+    const { world, path, options, commits, isClosed, times, current } = this.deps;
     const { disk, clock } = world;
     const beganMs = clock.monotonicMs();
     const temporary = temporaryPath(path);
-    const source = await commits.exclusive(async () => {
-      const durable = commits.commitInside();
-      this.journal = [];
-      const snapshot = pinned();
-      await durable;
-      return snapshot;
-    });
     try {
       const checkFreeSpace = ownsDisk
         ? async () => {}
         : await createFreeSpaceCheck(disk, directoryOf(path));
-      await Database.create(disk, temporary, source.meta.pageBytes);
-      const settings = databaseOptions(world, options);
+      await Database.create(disk, temporary, current().meta.pageBytes);
+      const settings = { ...databaseOptions(world, options), cacheBytes: COPY_CACHE_BYTES };
       const target = await Database.open(disk, temporary, 'readWrite', settings);
       try {
-        const takeJournal = (): Write[] => this.takeJournal();
-        await defragmentInto(source, target, takeJournal, clock, isClosed, checkFreeSpace);
-        await commits.exclusive(() => this.swap(target, temporary));
+        const copy = (this.copy = new LiveCopy(current(), target, clock));
+        await copy.catchUp(isClosed, checkFreeSpace);
+        await copy.commit();
+        await commits.exclusive(async () => {
+          // A large entry may have been applied since, which does not wait for the copy.
+          await copy.catchUp(isClosed, checkFreeSpace);
+          await this.swap(copy, target, temporary);
+        });
         times.defragmentation.observe((clock.monotonicMs() - beganMs) / 1000);
       } catch (error) {
+        this.endCopy();
         if (current() !== target) await target.close();
         throw error;
       }
     } catch (error) {
       if (await disk.exists(temporary)) await disk.remove(temporary);
       throw error;
-    } finally {
-      source.close();
     }
   }
 
-  private takeJournal(): Write[] {
-    const taken = this.journal ?? [];
-    this.journal = [];
-    return taken;
+  private endCopy(): void {
+    this.copy?.releaseWriters();
+    this.copy = undefined;
   }
 
   /**
    * Runs between commits. The new file must durably contain everything in the old one before
    * replacing it.
    */
-  private async swap(target: Database, temporary: string): Promise<void> {
+  private async swap(copy: LiveCopy, target: Database, temporary: string): Promise<void> {
     const { world, path, options, commits, record, replace } = this.deps;
     options.beforeCommit?.();
-    target.replay(this.takeJournal());
-    const committed = target.commit();
+    copy.finish();
+    const committed = copy.commit();
     const recorded = record(target);
     await committed.finally(() => recorded);
     try {
       await this.rename(temporary);
       await world.disk.syncDirectory(directoryOf(path));
+      target.store.path = path;
+      copy.finish();
     } catch (error) {
       // The old database has received every write, so it can continue if it is still in place.
       if (!(error instanceof ReplaceDeniedError)) commits.fail(error);
       throw error;
     }
-    target.store.path = path;
-    target.replay(this.takeJournal());
-    this.journal = undefined;
+    target.store.resizeCache(databaseOptions(world, options).cacheBytes);
+    this.endCopy();
     replace(target);
   }
 

@@ -47,7 +47,7 @@ export class PageStore {
   private youngBytes = 0;
   /** Young pages share large allocations to reduce garbage collection work. */
   private readonly memory = new Slab();
-  private readonly generationBytes: number;
+  private generationBytes = 0;
   private readonly ahead: ReadAhead;
 
   constructor(file: DiskFile, pageBytes: number, highWater: number, cacheBytes: number) {
@@ -55,9 +55,13 @@ export class PageStore {
     this.path = file.path;
     this.pageBytes = pageBytes;
     this.highWater = highWater;
-    this.generationBytes = Math.max(cacheBytes / 2, 4 * pageBytes);
+    this.resizeCache(cacheBytes);
     this.ahead = new ReadAhead(file, pageBytes);
     this.prefetched = new PrefetchedPages(file, pageBytes);
+  }
+
+  resizeCache(cacheBytes: number): void {
+    this.generationBytes = Math.max(cacheBytes / 2, 4 * this.pageBytes);
   }
 
   isCached(id: number): boolean {

@@ -6,15 +6,11 @@ const SLICE_MS = 4;
 /** Pairs visited between clock checks. */
 const PAIRS_PER_CLOCK_CHECK = 64;
 
-/**
- * Visits all pairs of an unchanging tree. Views are valid only during the visit. `between` runs
- * after each slice.
- */
+/** Visits all pairs of an unchanging tree. Views are valid only during the visit. */
 export async function forEachInSlices(
   tree: Tree,
   clock: Clock,
   visit: (key: Uint8Array, value: Uint8Array) => void,
-  between: () => Promise<void> = () => clock.yieldNow(),
 ): Promise<void> {
   let from: Uint8Array | undefined = EMPTY_BYTES;
   while (from !== undefined) {
@@ -29,6 +25,6 @@ export async function forEachInSlices(
       return false;
     };
     tree.forEach(start, undefined, take, 'once');
-    await between();
+    await clock.yieldNow();
   }
 }

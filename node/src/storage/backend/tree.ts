@@ -54,6 +54,8 @@ export class Tree {
   isAppended = false;
   /** Pages unlinked by the open batch, which its commit frees. */
   readonly unlinked: { readonly id: number; readonly pages: number }[] = [];
+  /** The total size of the pages that have been opened for changes. */
+  openedBytes = 0;
   private tail: Node | undefined;
   /** The large leaf that was written last. */
   private largeLeaf: { readonly id: number; readonly lastKey: Uint8Array } | undefined;
@@ -304,6 +306,7 @@ export class Tree {
 
   private nodeOf(page: Page | undefined): Node {
     if (page === undefined) return new Node(true);
+    this.openedBytes += page.bytes.length;
     return Node.fromPage(page, page.id === 0 ? 0 : page.bytes.length / this.store.pageBytes);
   }
 

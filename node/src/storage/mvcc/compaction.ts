@@ -142,6 +142,8 @@ export class Compactor {
       times.compactionSliceMs.observe(clock.monotonicMs() - beganMs);
     };
     while (!this.isStopped(state)) {
+      const { defragmentationLag } = state.backend;
+      if (defragmentationLag !== undefined) await defragmentationLag;
       if (busyPauses < BUSY_PAUSES) await pass.prefetch();
       else pass.skipPrefetch();
       await this.exclusive.run(slice);

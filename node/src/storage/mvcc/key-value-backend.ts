@@ -17,6 +17,8 @@ export interface KeyValueBackend {
   hash(): Promise<number>;
   readonly sizeBytes: number;
   readonly sizeInUseBytes: number;
+  /** Defined while bulk writers must wait for a defragmentation. */
+  readonly defragmentationLag?: Promise<void> | undefined;
   readonly checkpoint?: Checkpoint | undefined;
 }
 

@@ -56,17 +56,17 @@ export const storageMutants: readonly Mutant[] = [
     profiles: ['mutants/scenarios/crashed-defragmentation.json', 'single', 'crash'],
     file: 'storage/backend/defragmentation.ts',
     find: `    options.beforeCommit?.();
-    target.replay(this.takeJournal());`,
-    replace: '    target.replay(this.takeJournal());',
+    copy.finish();`,
+    replace: '    copy.finish();',
   },
   {
     name: 'defragmentation-forgets-writes',
     bug: 'Writes made during defragmentation are not copied to the new file.',
     like: 'textbook',
     profiles: ['single', 'crash'],
-    file: 'storage/backend/defragment.ts',
-    find: '        target.replay(journal.slice(i, i + SMALL_JOURNAL));\n',
-    replace: '',
+    file: 'storage/backend/live-copy.ts',
+    find: '      progress.journal.add(latin1FromBytes(key));\n',
+    replace: '      return;\n',
   },
   {
     name: 'tombstone-compacted',
