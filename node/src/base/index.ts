@@ -1,5 +1,6 @@
 // Utilities available to every module. base itself imports nothing.
 export * from './assert.ts';
+export * from './bounded-cache.ts';
 export * from './byte-size.ts';
 export * from './bytes.ts';
 export * from './call.ts';

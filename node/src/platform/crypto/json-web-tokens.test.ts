@@ -1,6 +1,7 @@
 import { constants, createHmac, generateKeyPairSync, sign } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
+import { longText, retainedBytes } from '../testing/retained-memory.ts';
 import { JsonWebTokens } from './json-web-tokens.ts';
 
 const ALICE = { username: 'alice', authRevision: 7 };
@@ -100,4 +101,15 @@ test.each([
     new FakeClock(),
   );
   expect(tokens.read(`${text}.${signature.toString('base64url')}`)).toMatchObject(ALICE);
+});
+
+test('the cache of verified tokens stays small with long user names', async () => {
+  const options = { method: 'HS256', ttlMs: 5_000, ...keysFor('HS256') };
+  const tokens = new JsonWebTokens(options, new FakeClock());
+  const bytes = await retainedBytes(async () => {
+    for (let i = 0; i < 400; i++)
+      tokens.read(await tokens.issue({ ...ALICE, username: longText(String(i), 32_000) }));
+  });
+  expect(bytes).toBeLessThan(12 * 1024 * 1024);
+  expect(tokens.read(await tokens.issue(ALICE))).toMatchObject(ALICE);
 });

@@ -12,6 +12,7 @@ import {
   type KeyObject,
   type SignKeyObjectInput,
 } from 'node:crypto';
+import { BoundedCache, maxBytesOfText } from '../../base/bounded-cache.ts';
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
 import type { Clock } from '../../base/world.ts';
 
@@ -40,7 +41,7 @@ const CURVES: Readonly<Record<string, string>> = {
   ES512: 'secp521r1',
 };
 /** Valid tokens are cached so that their signature is verified only once. */
-const MAX_REMEMBERED = 10_000;
+const CACHE_BYTES = 12 * 1024 * 1024;
 
 export class JsonWebTokens {
   private readonly method: string;
@@ -50,7 +51,9 @@ export class JsonWebTokens {
   private readonly signing: KeyObject | undefined;
   private readonly verifying: KeyObject;
   private readonly clock: Clock;
-  private readonly verified = new Map<string, Verified>();
+  private readonly verified = new BoundedCache<Verified>(CACHE_BYTES, ({ username }) =>
+    maxBytesOfText(username),
+  );
 
   /** @throws Error if the method is unknown or the keys do not suit it */
   constructor({ method, ttlMs, privateKey, publicKey }: JsonWebTokenOptions, clock: Clock) {
@@ -88,7 +91,6 @@ export class JsonWebTokens {
     this.verified.delete(token);
     const found = this.verify(token, nowMs);
     if (found === undefined) return undefined;
-    if (this.verified.size >= MAX_REMEMBERED) this.verified.clear();
     this.verified.set(token, found);
     return found;
   }

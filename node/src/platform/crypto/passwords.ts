@@ -2,6 +2,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
+import { BoundedCache } from '../../base/bounded-cache.ts';
 import { copyBytes } from '../../base/bytes.ts';
 import { EtcdError, GrpcStatus, StatusError } from '../../base/errors.ts';
 import { FairQueue, type QueuedCaller as Caller } from '../../base/fair-queue.ts';
@@ -17,6 +18,10 @@ const MAX_PASSWORD_BYTES = 72;
 const MAX_CHARACTER_BYTES = 4;
 /** Each thread takes about 10 MB. */
 const MAX_THREADS = 4;
+/** Remembers the logins of about 25,000 users. */
+const CACHE_BYTES = 16 * 1024 * 1024;
+/** A digest, and the objects of two buffers. */
+const BUFFERS_BYTES = 450;
 
 /** A request to hash a password or to compare it with a hash. */
 export interface PasswordRequest {
@@ -37,7 +42,10 @@ export class Passwords {
   private idle: Worker[] = [];
   private isClosed = false;
   /** By user: the stored hash, and a keyed hash of the password that last matched it. */
-  private readonly verified = new Map<string, { hash: Buffer; digest: Buffer }>();
+  private readonly verified = new BoundedCache<{ hash: Buffer; digest: Buffer }>(
+    CACHE_BYTES,
+    ({ hash }) => BUFFERS_BYTES + hash.length,
+  );
   private readonly digestKey = randomBytes(32);
 
   /** @param cost the cost for new hashes; as in etcd, an invalid value means 10 */

@@ -1,17 +1,22 @@
 // The client as it appears in records. It is the same for all calls on a connection, so it is
 // formatted once.
-import type { CallContext } from '../../base/index.ts';
+import { BoundedCache, type CallContext } from '../../base/index.ts';
 import type { ClientRequest } from '../requests/client-request.ts';
 import { Fragment } from './bytes.ts';
 import { quoted } from './texts.ts';
+
+/** About as many as there are verbs. */
+const MAX_BEGINNINGS = 50;
+/** A fragment's objects, and its verb. */
+const FRAGMENT_BYTES = 300;
 
 export class Caller {
   /** '' if authentication is disabled or the client is not logged in. */
   readonly user: string;
   readonly certificate: string;
   readonly agent: string | undefined;
-  /** The headers of the last call, and the request ID that they contained. */
-  headers: object | undefined = undefined;
+  /** The headers of the last call, which can be large, and the request ID that they contained. */
+  headers: WeakRef<object> | undefined = undefined;
   requestId = '';
   /** Record fields, each with a trailing comma. */
   private readonly text: string;
@@ -29,6 +34,11 @@ export class Caller {
     return this.user || this.certificate;
   }
 
+  /** Its size once it has used every verb. A fragment has its text as a string and as bytes. */
+  get maxBytes(): number {
+    return MAX_BEGINNINGS * (FRAGMENT_BYTES + 2 * Buffer.byteLength(this.text));
+  }
+
   /** The record's fields up to the request ID. */
   beginningFor(verb: string): Fragment {
     let piece = this.beginnings.get(verb);
@@ -40,19 +50,19 @@ export class Caller {
   }
 }
 
-/** Each cached caller retains the headers of its last call, which can be large. */
-const MAX_CACHED_CALLERS = 1_000;
+/** Enough for about 1,000 callers. */
+const CACHE_BYTES = 24 * 1024 * 1024;
 const MAX_REQUEST_ID_LENGTH = 128;
 
 export class Callers {
-  private readonly known = new Map<string, Caller>();
+  private readonly known = new BoundedCache<Caller>(CACHE_BYTES, (caller) => caller.maxBytes);
 
   of({ call, user }: Pick<ClientRequest, 'call' | 'user'>): Caller {
     const known = this.known.get(call.remoteAddress);
-    const isSame = known?.headers !== undefined && known.headers === call.headers;
-    if (isSame && known.user === user) return known;
+    const isSame = call.headers !== undefined && known?.headers?.deref() === call.headers;
+    if (isSame && known?.user === user) return known;
     const caller = this.find(call, user, known);
-    caller.headers = call.headers;
+    caller.headers = call.headers && new WeakRef(call.headers);
     caller.requestId = clientRequestIdOf(call);
     return caller;
   }
@@ -72,7 +82,6 @@ export class Callers {
       isJson ? '"via":"json",' : '',
     ].join('');
     const caller = new Caller(user, certificate, agent, text);
-    if (this.known.size >= MAX_CACHED_CALLERS) this.known.clear();
     // JSON and gRPC calls can share a connection.
     if (!isJson) this.known.set(remoteAddress, caller);
     return caller;

@@ -9,25 +9,29 @@ import { EventType } from '../../wire/gen/kv.ts';
  * count.
  */
 const MAX_LISTED_KEYS = 1000;
+/** A record lists no more keys after this many bytes of them. It exceeds the default request size. */
+export const MAX_LISTED_BYTES = 2 * 1024 * 1024;
 
 const NO_CHANGES: KeyChanges = { count: 0, first: [] };
 
 /** Returns a function that yields the changes since its previous call. */
 export function trackChanges(store: Pick<MvccStore, 'onChanges'>): () => KeyChanges {
   let count = 0;
+  let bytes = 0;
   let first: KeyChanges['first'][number][] = [];
   store.onChanges.add((_revision, events) => {
     count += events.length;
     for (const { kv, type } of events) {
-      if (first.length >= MAX_LISTED_KEYS) break;
+      if (first.length >= MAX_LISTED_KEYS || bytes >= MAX_LISTED_BYTES) break;
       if (kv === undefined) continue;
+      bytes += kv.key.length;
       first.push({ key: latin1FromBytes(kv.key), isDelete: type === EventType.DELETE });
     }
   });
   return () => {
     if (count === 0) return NO_CHANGES;
     const changes = { count, first };
-    count = 0;
+    count = bytes = 0;
     first = [];
     return changes;
   };

@@ -169,3 +169,11 @@ test('in blocking mode, an expiry is recorded first, and proceeds even if that f
   await events.expire([lease(['/b', '/a'])]);
   expect(lines).toMatchObject([{ stage: 'asked', keys: [{ key: '/a' }, { key: '/b' }] }]);
 });
+
+test('the end of a lease lists only as many long keys as make up 2 MiB', () => {
+  const keys = ['a', 'b', 'c', 'd'].map((name) => name.repeat(1024 * 1024));
+  setUp().ended(new Lease(1n, 10, 0), keys, 'expired');
+  expect(lines.map(({ keyCount, keys }) => [keyCount, (keys as unknown[]).length])).toEqual([
+    [4, 2],
+  ]);
+});

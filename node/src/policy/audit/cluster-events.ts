@@ -6,6 +6,7 @@ import type { Lease, LeaseEnd, LeaseJournal } from '../../lease/index.ts';
 import { ConfChangeType, type ConfChange } from '../../wire/gen/raft.ts';
 import type { MemberJournal, ObservedMember } from '../member.ts';
 import { codeOf } from './call-records.ts';
+import { MAX_LISTED_BYTES } from './changes.ts';
 import { Level, type Policy } from './policy.ts';
 import type { Records } from './records.ts';
 import { quoted, textOfKey } from './texts.ts';
@@ -85,14 +86,20 @@ export class ClusterEvents implements LeaseJournal {
     const policy = this.deps.policy();
     const all = { key: first, end: `${keys.at(-1)}\0` };
     if (policy.levelOf(NO_USER, LEASE_VERBS, all) === Level.none) return undefined;
-    const shown = keys
-      .slice(0, SHOWN_KEYS)
+    const shown = firstKeys(keys)
       .filter((key) => policy.levelOf(NO_USER, LEASE_VERBS, { key, end: '' }) !== Level.none)
       .map((key) => `{"key":${textOfKey(key)}}`);
     const why = reason === undefined ? '' : `,"reason":"${reason}"`;
     const named = shown.length === 0 ? '' : `,"keys":[${shown.join()}]`;
     return `"event":"lease-end","lease":"${formatId(id)}"${why},"keyCount":${keys.length}${named}`;
   }
+}
+
+function firstKeys(keys: readonly string[]): readonly string[] {
+  let count = 0;
+  for (let bytes = 0; count < Math.min(keys.length, SHOWN_KEYS) && bytes < MAX_LISTED_BYTES;)
+    bytes += keys[count++]!.length;
+  return keys.slice(0, count);
 }
 
 interface Description {

@@ -1,5 +1,5 @@
 // Determines the audit level of a request. For each key, the first matching rule applies.
-import { latin1FromBytes, utf8FromText } from '../../base/index.ts';
+import { BoundedCache, latin1FromBytes, utf8FromText } from '../../base/index.ts';
 import type { AuditPolicy, AuditRule } from '../../server-flags/audit-policy.ts';
 import {
   isWithin,
@@ -20,12 +20,17 @@ interface Rule {
 }
 
 /** Bounds the cache, because a client that logs in can try any number of names. */
-const MAX_CACHED_USERS = 1_000;
+const CACHE_BYTES = 4 * 1024 * 1024;
+/** A user's lists of rules, for the verbs of all methods. */
+const USER_BYTES = 4096;
 
 export class Policy {
   private readonly rules: readonly Rule[];
   /** Caches the candidate rules by user and verb list. */
-  private readonly candidates = new Map<string, Map<readonly string[], readonly Rule[]>>();
+  private readonly candidates = new BoundedCache<Map<readonly string[], readonly Rule[]>>(
+    CACHE_BYTES,
+    () => USER_BYTES,
+  );
 
   constructor({ rules }: AuditPolicy) {
     this.rules = rules.map(ruleOf);
@@ -68,7 +73,6 @@ export class Policy {
   private rulesFor(user: string, verbs: readonly string[]): readonly Rule[] {
     let byVerbs = this.candidates.get(user);
     if (byVerbs === undefined) {
-      if (this.candidates.size >= MAX_CACHED_USERS) this.candidates.clear();
       byVerbs = new Map();
       this.candidates.set(user, byVerbs);
     }

@@ -1,14 +1,13 @@
 // The active limits, kept in sync with their keys in the store.
 import {
+  bytesFromLatin1,
   latin1FromBytes,
   messageOf,
-  present,
   textFromUtf8,
   utf8FromText,
   type Clock,
   type LeaseId,
   type Logger,
-  prefixEnd,
 } from '../../base/index.ts';
 import type { MvccStore } from '../../storage/index.ts';
 import { overlaps, type TextRange } from '../requests/key-range.ts';
@@ -16,7 +15,10 @@ import { LIMITS_PREFIX, readLimits, subjectOf, type SubjectKind } from './limit.
 import { LimitedSubject } from './limited-subject.ts';
 
 const FIRST = utf8FromText(LIMITS_PREFIX);
-const END = utf8FromText(prefixEnd(LIMITS_PREFIX));
+/** Limits are ordinary keys, so their number and length are up to clients. */
+const MAX_TABLE_BYTES = 32 * 1024 * 1024;
+const LIMIT_BYTES = 1024;
+const LOGGED_KEY_LENGTH = 256;
 
 export class LimitTable {
   isEmpty = true;
@@ -84,18 +86,41 @@ export class LimitTable {
     }
   }
 
+  /** The keys under the prefix, including deleted ones. */
+  private *keys(): Generator<string> {
+    const { store } = this;
+    for (
+      let keys = store.keysFrom(LIMITS_PREFIX);
+      keys.length > 0;
+      keys = store.keysFrom(`${keys.at(-1)}\0`)
+    )
+      for (const key of keys) {
+        if (!key.startsWith(LIMITS_PREFIX)) return;
+        yield key;
+      }
+  }
+
   private load(): void {
     const before = this.known;
     this.known = new Map();
     this.byKind = newKinds();
     this.leases = new Set();
     const nowMs = this.clock.monotonicMs();
+    let bytes = 0;
     // One value at a time, because a client can store anything under the prefix.
-    for (const { key } of this.store.range(FIRST, END, { keysOnly: true }).kvs) {
-      const [stored] = this.store.range(key, undefined, { isPart: true }).kvs;
-      const { value, lease } = present(stored, 'the index knows the key');
+    for (const text of this.keys()) {
+      const [stored] = this.store.range(bytesFromLatin1(text), undefined, { isPart: true }).kvs;
+      if (stored === undefined) continue;
+      const key = text.slice(0, LOGGED_KEY_LENGTH);
+      bytes += LIMIT_BYTES + text.length;
+      if (bytes > MAX_TABLE_BYTES) {
+        this.logger.warn('there are too many limits; ignoring this one and those after it', {
+          key,
+        });
+        break;
+      }
+      const { value, lease } = stored;
       this.leases.add(lease);
-      const text = latin1FromBytes(key);
       const subject = subjectOf(text);
       try {
         if (subject === undefined)
@@ -107,7 +132,7 @@ export class LimitTable {
         this.byKind[subject.kind].set(subject.name, limited);
       } catch (error) {
         const why = messageOf(error);
-        this.logger.warn('ignoring an invalid limit', { key: text, error: why });
+        this.logger.warn('ignoring an invalid limit', { key, error: why });
       }
     }
     const lengths = [...this.byKind.prefix.keys()].map((prefix) => prefix.length);

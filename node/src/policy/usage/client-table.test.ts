@@ -122,3 +122,10 @@ test('CPU time is charged to the right client: exactly under light load, on aver
   expect(ofB / 200).toBeGreaterThan(0.9);
   expect(ofB / 200).toBeLessThan(1.1);
 });
+
+test('clients with long names are merged earlier', () => {
+  for (let i = 0; i < 500; i++) callFrom(peerAt('10.0.0.1:1', String(i).padEnd(32_000, 'x')));
+  const kept = [...table.all()].length;
+  expect(kept).toBeLessThan(40);
+  expect(table.other.requests).toBe(500 - kept);
+});

@@ -1,11 +1,21 @@
 // Tracks usage per client. Connections with the same user, certificate and IP address count as one
 // client.
-import { ClientCosts, type WorkSampler, withoutPort, type CallContext } from '../../base/index.ts';
+import {
+  ClientCosts,
+  maxBytesOfText,
+  type WorkSampler,
+  withoutPort,
+  type CallContext,
+} from '../../base/index.ts';
 import type { AccessControl } from '../../api/index.ts';
 import type { ClientOf, PeerInfo } from '../../rpc/index.ts';
 
-/** At this limit, the less active half is merged into `other`. */
+/** At either limit, the less active half is merged into `other`. */
 const MAX_CLIENTS = 2000;
+const MAX_NAME_BYTES = 4 * 1024 * 1024;
+
+/** A client also holds the parts of its name. */
+const bytesOf = (name: string): number => 2 * maxBytesOfText(name);
 
 export class ClientTable {
   readonly work: WorkSampler;
@@ -13,6 +23,7 @@ export class ClientTable {
   readonly other: ClientCosts;
   private readonly access: Pick<AccessControl, 'nameOf'>;
   private clients = new Map<string, ClientCosts>();
+  private nameBytes = 0;
 
   constructor(access: Pick<AccessControl, 'nameOf'>, work: WorkSampler) {
     this.access = access;
@@ -42,19 +53,27 @@ export class ClientTable {
     const name = JSON.stringify([user, certificate, address]);
     const known = this.clients.get(name);
     if (known !== undefined) return known;
-    if (this.clients.size >= MAX_CLIENTS) this.evict();
+    if (this.clients.size >= MAX_CLIENTS || this.nameBytes >= MAX_NAME_BYTES) this.evict();
     const client = new ClientCosts(this.work, user, certificate, address);
-    this.clients.set(name, client);
+    this.add(name, client);
     return client;
+  }
+
+  private add(name: string, client: ClientCosts): void {
+    this.clients.set(name, client);
+    this.nameBytes += bytesOf(name);
   }
 
   private evict(): void {
     const busiest = [...this.clients].sort(([, a], [, b]) => b.requests - a.requests);
-    for (const [, client] of busiest.splice(MAX_CLIENTS / 2)) {
-      client.isMerged = true;
-      addCosts(this.other, client);
+    this.clients = new Map();
+    this.nameBytes = 0;
+    for (const [name, client] of busiest) {
+      client.isMerged =
+        this.clients.size >= MAX_CLIENTS / 2 || this.nameBytes >= MAX_NAME_BYTES / 2;
+      if (client.isMerged) addCosts(this.other, client);
+      else this.add(name, client);
     }
-    this.clients = new Map(busiest);
   }
 }
 

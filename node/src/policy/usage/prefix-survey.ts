@@ -1,7 +1,7 @@
 // Scans the key index to find the largest prefixes. A full-depth prefix takes one step, however
 // many keys it has. Keys with fewer segments lie between longer prefixes and are measured one run
 // at a time.
-import { prefixEnd, type Clock } from '../../base/index.ts';
+import { bytesFromLatin1, latin1FromBytes, prefixEnd, type Clock } from '../../base/index.ts';
 import type { StoredSize } from '../../storage/index.ts';
 import type { SizedStore } from './prefix-sizes.ts';
 import { isFullDepth, prefixOf } from './prefixes.ts';
@@ -102,7 +102,8 @@ class Walk {
   step(): boolean {
     const keys = this.store.keysFrom(this.from);
     for (let i = 0; i < keys.length;) {
-      const prefix = prefixOf(keys[i]!, this.depth);
+      // A slice would keep its whole key in memory, even after the key is deleted.
+      const prefix = latin1FromBytes(bytesFromLatin1(prefixOf(keys[i]!, this.depth)));
       const next = isFullDepth(prefix, this.depth)
         ? this.takeWhole(prefix, keys, i)
         : this.takeRun(prefix, keys, i);
