@@ -22,6 +22,8 @@ export const HEADERS_TIMEOUT_MS = 10_000;
 
 /** Maximum number of messages that wait for one connection. */
 export const QUEUE_LENGTH = 4_096;
+/** Maximum size of their entries. It exceeds the 32 MiB of appends that a leader has in flight. */
+export const QUEUE_BYTES = 48 * 1024 * 1024;
 /** A stream stops writing while its socket buffers more than this. */
 export const SOCKET_HIGH_WATER_BYTES = 2 * 1024 * 1024;
 /** Soft limit on one write, so that a long queue does not become one huge buffer. */

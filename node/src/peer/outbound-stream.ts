@@ -3,13 +3,13 @@
 import type { Socket } from 'node:net';
 import { assert } from '../base/assert.ts';
 import { freeBytes } from '../base/bytes.ts';
-import { empty } from '../base/lists.ts';
 import { flushedBytesOf } from '../platform/connections/write-progress.ts';
 import type { Message } from '../wire/gen/raft.ts';
 import { Writer } from '../wire/index.ts';
 import { MessageEncoder, type StreamEncoder } from './codec/message.ts';
 import { MsgAppV2Encoder } from './codec/msg-app-v2.ts';
 import { BATCH_BYTES, QUEUE_LENGTH, SOCKET_HIGH_WATER_BYTES } from './limits.ts';
+import { MessageQueue } from './message-queue.ts';
 import type { PeerAddress } from './peer-address.ts';
 import type { StreamKind } from './stream-kind.ts';
 
@@ -26,7 +26,7 @@ export class OutboundStream {
   private readonly peer: PeerAddress;
   private readonly socket: Socket;
   private readonly encoder: StreamEncoder;
-  private readonly queue: Message[] = [];
+  private readonly queue = new MessageQueue(QUEUE_LENGTH);
   private writes = 0;
   /** The bytes that the socket had sent at the last check, and when that number last increased. */
   private flushedBytes = 0;
@@ -43,25 +43,23 @@ export class OutboundStream {
     this.encoder = kind === 'message' ? new MessageEncoder() : new MsgAppV2Encoder();
     this.progressMs = peer.context.clock.monotonicMs();
     socket.on('error', () => socket.destroy());
-    socket.once('close', () => closed(this.queue.splice(0)));
+    socket.once('close', () => closed(this.queue.take()));
     socket.on('drain', () => this.flush());
   }
 
   /** Returns false if the queue is full. */
   offer(message: Message): boolean {
-    if (this.queue.length >= QUEUE_LENGTH) return false;
-    this.queue.push(message);
-    return true;
+    return this.queue.offer(message);
   }
 
   flush(): void {
     const { queue, socket } = this;
-    if (queue.length === 0 || !socket.writable) return;
+    const { length } = queue.messages;
+    if (length === 0 || !socket.writable) return;
     let sent = 0;
-    while (sent < queue.length && socket.writableLength <= SOCKET_HIGH_WATER_BYTES)
+    while (sent < length && socket.writableLength <= SOCKET_HIGH_WATER_BYTES)
       sent = this.writeBatch(sent);
-    if (sent === queue.length) empty(queue);
-    else queue.splice(0, sent);
+    if (sent > 0) queue.drop(sent);
   }
 
   /** Keeps a quiet stream from timing out at the peer, and closes one whose writes have stalled. */
@@ -92,12 +90,13 @@ export class OutboundStream {
     socket.destroySoon();
     const limit = clock.after(writeTimeoutMs, () => socket.destroy());
     socket.once('close', () => limit.cancel());
-    return this.queue.splice(0);
+    return this.queue.take();
   }
 
   /** Writes queue[from, result) as one HTTP chunk. */
   private writeBatch(from: number): number {
-    const { queue, encoder } = this;
+    const { encoder } = this;
+    const queue = this.queue.messages;
     let size = 0;
     let to = from;
     // In range.

@@ -8,6 +8,7 @@ import type { Route } from '../wire/route.ts';
 import { encodeMessageFrame } from './codec/message.ts';
 import { isDialError } from './connect.ts';
 import { BATCH_BYTES, QUEUE_LENGTH } from './limits.ts';
+import { MessageQueue } from './message-queue.ts';
 import type { PeerAddress } from './peer-address.ts';
 import { isPacket } from './routing/packets.ts';
 import { callRoute } from './route-client.ts';
@@ -26,8 +27,8 @@ export class PostQueue {
   private readonly peer: PeerAddress;
   private readonly events: PostEvents;
   private readonly closing = new AbortController();
-  private readonly singles: Message[] = [];
-  private readonly packets: Message[] = [];
+  private readonly singles = new MessageQueue(MAX_WAITING_SINGLES);
+  private readonly packets = new MessageQueue(QUEUE_LENGTH);
   private singlePosts = 0;
   private isPostingPackets = false;
 
@@ -38,10 +39,7 @@ export class PostQueue {
 
   /** Returns false if the queue is full. */
   offer(message: Message): boolean {
-    const queue = isPacket(message) ? this.packets : this.singles;
-    if (queue.length >= (isPacket(message) ? QUEUE_LENGTH : MAX_WAITING_SINGLES)) return false;
-    queue.push(message);
-    return true;
+    return (isPacket(message) ? this.packets : this.singles).offer(message);
   }
 
   /** Posts one packet at once. Only its receiver learns whether it has arrived. */
@@ -56,33 +54,33 @@ export class PostQueue {
   }
 
   flush(): void {
-    if (this.packets.length > 0 && !this.isPostingPackets) void this.postPackets();
-    if (this.singles.length === 0) return;
-    for (const message of this.singles.splice(0, MAX_SINGLE_POSTS - this.singlePosts))
+    if (this.packets.messages.length > 0 && !this.isPostingPackets) void this.postPackets();
+    if (this.singles.messages.length === 0) return;
+    for (const message of this.singles.take(MAX_SINGLE_POSTS - this.singlePosts))
       void this.postSingle(message);
   }
 
   close(): void {
-    this.packets.length = 0;
-    this.events.lost(this.singles.splice(0), true);
+    this.packets.drop();
+    this.events.lost(this.singles.take(), true);
     this.closing.abort();
   }
 
   private async postPackets(): Promise<void> {
     const frames: Uint8Array[] = [];
     let size = 0;
-    for (const packet of this.packets) {
+    for (const packet of this.packets.messages) {
       const frame = encodeMessageFrame(packet);
       frames.push(frame);
       size += frame.length;
       if (size >= BATCH_BYTES) break;
     }
-    this.packets.splice(0, frames.length);
+    this.packets.drop(frames.length);
     this.isPostingPackets = true;
     // If the request fails, the queued packets are outdated. Their senders resend them if
     // necessary.
     await this.post(RAFT_ROUTES.packets, concatBytes(frames), false).catch(() =>
-      this.packets.splice(0),
+      this.packets.drop(),
     );
     this.isPostingPackets = false;
     this.flush();

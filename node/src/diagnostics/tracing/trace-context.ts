@@ -4,6 +4,8 @@ import type { CallContext } from '../../base/index.ts';
 /** The only flag that has an effect: the client is recording this trace. */
 export const SAMPLED = 1;
 const KNOWN_FLAGS = 3;
+/** The standard allows dropping a longer `tracestate`. Each queued span would keep it. */
+const MAX_STATE_LENGTH = 512;
 
 /** Identifies a span to its children. */
 export interface SpanContext {
@@ -31,10 +33,11 @@ export function parentOf(call: CallContext): SpanContext | undefined {
   if (version === 'ff' || /^0+$/.test(trace) || /^0+$/.test(span)) return undefined;
   // Only later versions may add fields or flags.
   if (version === '00' && (more !== undefined || flags > KNOWN_FLAGS)) return undefined;
+  const state = call.header('tracestate') ?? '';
   return {
     traceId: Buffer.from(trace, 'hex'),
     spanId: Buffer.from(span, 'hex'),
     flags: flags & KNOWN_FLAGS,
-    state: call.header('tracestate') ?? '',
+    state: state.length > MAX_STATE_LENGTH ? '' : state,
   };
 }

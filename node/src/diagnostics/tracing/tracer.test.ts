@@ -53,3 +53,10 @@ test.each([
   expect(begin(0, { traceparent })).toBeUndefined();
   expect(begin(1_000_000, { traceparent })?.parentId).toBeUndefined();
 });
+
+test('a tracestate is passed on only up to 512 characters', () => {
+  const traceparent = `00-${TRACE}-${SPAN}-01`;
+  const stateOf = (length: number) =>
+    begin(0, { traceparent, tracestate: 'a='.padEnd(length, 'x') })?.context.state.length;
+  expect([stateOf(512), stateOf(513)]).toEqual([512, 0]);
+});

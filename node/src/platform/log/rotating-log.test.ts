@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { retainedBytes } from '../testing/retained-memory.ts';
 import type { LogRotation } from './old-logs.ts';
 import { RotatingLog } from './rotating-log.ts';
 
@@ -81,4 +82,15 @@ test('keeps writing to the current file if rotation fails', () => {
   fs.renameSync(elsewhere, directory);
   log.write('after\n');
   expect([...old(), 'm1.log'].map(read)).toEqual(['before\nduring\n', 'after\n']);
+});
+
+test.runIf(fs.existsSync('/dev/full'))('keeps few long lines while the disk is full', async () => {
+  const path = join(directory, 'm1.log');
+  fs.symlinkSync('/dev/full', path);
+  const log = new RotatingLog(path, ROTATION);
+  const bytes = await retainedBytes(() => {
+    for (let i = 0; i < 40; i++) log.write(`${'x'.repeat(512 * 1024)}\n`);
+  });
+  expect(bytes).toBeLessThan(4 * 1024 * 1024);
+  expect(() => log.write('more\n')).not.toThrow();
 });

@@ -5,9 +5,9 @@ import { BackgroundWrites } from './background-writes.ts';
 import { OldLogs, type LogRotation } from './old-logs.ts';
 
 /**
- * Lines that fail to write are retried with the next one. Beyond this many, new lines are dropped.
+ * Lines that fail to write are retried with the next one. Beyond this size, new lines are dropped.
  */
-const MAX_WAITING_LINES = 1000;
+const MAX_WAITING_BYTES = 1024 * 1024;
 /** Logs can contain sensitive data. */
 const NEW_FILE_MODE = 0o600;
 
@@ -17,6 +17,7 @@ export class RotatingLog {
   private readonly oldLogs: OldLogs;
   private readonly background = new BackgroundWrites();
   private readonly waiting: Buffer[] = [];
+  private waitingBytes = 0;
   /** The first pending line is partially written. */
   private isLineBegun = false;
   private file: number;
@@ -44,7 +45,10 @@ export class RotatingLog {
       this.sizeBytes += bytes.length;
       return;
     }
-    if (this.waiting.length < MAX_WAITING_LINES) this.waiting.push(bytes);
+    if (this.waitingBytes < MAX_WAITING_BYTES) {
+      this.waiting.push(bytes);
+      this.waitingBytes += bytes.length;
+    }
     try {
       for (let first = this.waiting[0]; first !== undefined; first = this.waiting[0])
         this.writeFirst(first);
@@ -58,6 +62,7 @@ export class RotatingLog {
     if (isFull && !this.isLineBegun) this.rotate();
     const written = fs.writeSync(this.file, line);
     this.sizeBytes += written;
+    this.waitingBytes -= written;
     this.isLineBegun = written < line.length;
     if (this.isLineBegun) this.waiting[0] = line.subarray(written);
     else this.waiting.shift();
