@@ -62,7 +62,7 @@ export class Leader {
 
   get canAppend(): boolean {
     const { log, limits, isBacklogFull } = this.state;
-    if (isBacklogFull || log.bytes(log.committed) > limits.backlogBytes) return false;
+    if (isBacklogFull || log.bytes(log.applied) > limits.backlogBytes) return false;
     return this.ownVotes > 0 && this.transfer === undefined;
   }
 

@@ -15,7 +15,7 @@ export interface Limits {
   readonly writeBytes: number;
   /** Applying more at once would delay heartbeats. */
   readonly applyBytes: number;
-  /** No entries are accepted while more than this is unsynced or, on a leader, uncommitted. */
+  /** No entries are accepted while more than this is unsynced or, on a leader, unapplied. */
   readonly backlogBytes: number;
 }
 

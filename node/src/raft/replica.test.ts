@@ -253,3 +253,13 @@ test('forwarded proposals arrive once and in order, although messages are lost, 
     }),
   );
 });
+
+test('a leader takes no proposals while 64 MiB of its entries wait to be applied', () => {
+  const leader = new Group(1).member(1n);
+  leader.propose([entry(65 * 1024 * 1024)]);
+  while (leader.startWrite() !== undefined) leader.finishWrite();
+  leader.flush(true);
+  expect([leader.log.committed, leader.canPropose]).toEqual([leader.log.lastIndex, false]);
+  leader.appliedTo(leader.log.committed);
+  expect(leader.canPropose).toBe(true);
+});

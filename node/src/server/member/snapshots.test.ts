@@ -260,14 +260,19 @@ test.each<[string, () => Promise<boolean>]>([
   }
 });
 
-test('while a snapshot is being installed, the in-memory log grows only up to a limit', async () => {
-  const { log, snapshots } = await setUp();
+test.each([
+  [512, 80],
+  [2048, 256],
+  [8192, 512],
+])('during an installation, %i MiB of memory allow a log of %i MiB', async (totalMib, logMib) => {
+  const memory = { totalBytes: totalMib * 1024 * 1024, heapBytes: Infinity };
+  const { log, snapshots } = await setUp({ world: { ...world, memory } });
   const data = new Uint8Array(1024 * 1024);
   const append = (index: number) => log.push({ type: 0, term: 3, index, data });
-  for (let i = 1; i <= 511; i++) append(LOG_LENGTH + i);
+  for (let i = 1; i < logMib; i++) append(LOG_LENGTH + i);
   snapshots.isInstalling = true;
   expect(snapshots.canAppend).toBe(true);
-  append(LOG_LENGTH + 512);
+  append(LOG_LENGTH + logMib);
   expect(snapshots.canAppend).toBe(false);
   snapshots.isInstalling = false;
   expect(snapshots.canAppend).toBe(true);

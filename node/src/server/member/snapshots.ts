@@ -31,7 +31,8 @@ const MAX_LOG_BYTES_SINGLE_MEMBER = 8 * 1024 * 1024;
  * Entries stay in memory until they are applied, which takes long during the installation of a
  * snapshot and the catch-up after it. Appends are dropped above this size.
  */
-const MAX_UNAPPLIED_LOG_BYTES = 8 * MAX_LOG_BYTES;
+const maxUnappliedLogBytes = (memoryBytes = Infinity): number =>
+  Math.min(8 * MAX_LOG_BYTES, Math.max(1.25 * MAX_LOG_BYTES, memoryBytes / 8));
 /**
  * A start reads the log after the last snapshot into memory, so large entries trigger a snapshot
  * before `--snapshot-count` does.
@@ -114,8 +115,8 @@ export class Snapshots {
 
   /** Whether the in-memory log may grow. */
   get canAppend(): boolean {
-    const { log, state } = this.deps;
-    if (log.bytes() <= MAX_UNAPPLIED_LOG_BYTES) return true;
+    const { log, state, world } = this.deps;
+    if (log.bytes() <= maxUnappliedLogBytes(world.memory?.totalBytes)) return true;
     // Uncommitted entries can be committed only by a further append.
     return !this.isInstalling && state.appliedIndex >= log.committed;
   }
