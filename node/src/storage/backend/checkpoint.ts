@@ -24,6 +24,8 @@ import { directoryOf } from './paths.ts';
 
 /** A rewrite syncs after this many bytes, so that a WAL sync never waits for much of it. */
 const SYNC_BYTES = 4 * 1024 * 1024;
+/** A rewrite fails if the changes since it began, which it holds in memory, exceed this. */
+const MAX_CARRIED_BYTES = 32 * 1024 * 1024;
 
 /** Called as soon as the open batch is serialized. No other commit starts until it ends. */
 export type CommitWork = (database: Database, durable: Promise<void>) => Promise<void> | void;
@@ -54,6 +56,24 @@ class Appender {
   }
 }
 
+/** The index changes that are committed during a rewrite. */
+class CarriedFrames {
+  private frames: Frame[] = [];
+  private bytes = 0;
+
+  push(frame: Frame): void {
+    this.bytes += frame.body.length;
+    if (this.bytes > MAX_CARRIED_BYTES) this.frames = [];
+    else this.frames.push(frame);
+  }
+
+  /** @throws Error if some were dropped */
+  all(): readonly Frame[] {
+    if (this.bytes <= MAX_CARRIED_BYTES) return this.frames;
+    throw new Error('too many keys were written while it was rewritten');
+  }
+}
+
 const indexFrame = (body: Uint8Array): Frame => ({ kind: INDEX_FRAME, body });
 
 export class Checkpoint {
@@ -68,7 +88,7 @@ export class Checkpoint {
   private readonly temporary: string;
   private current: Appender | undefined;
   /** During a rewrite: the changes committed since it began. */
-  private carried: Frame[] | undefined;
+  private carried: CarriedFrames | undefined;
   private removal: Promise<void> = Promise.resolve();
 
   constructor(world: BackendWorld, options: CheckpointOptions, logger: Logger, atCommit: AtCommit) {
@@ -176,14 +196,14 @@ export class Checkpoint {
     try {
       await file.truncate(0);
       let pieces: Iterable<Uint8Array> = [];
-      const carried: Frame[] = [];
+      const carried = new CarriedFrames();
       await this.atCommit(() => {
         this.carried = carried;
         pieces = snapshot();
       });
       await this.fill(next, pieces);
       await this.atCommit(async (database, durable) => {
-        await next.append([...carried, next.commitFrame(database)]);
+        await next.append([...carried.all(), next.commitFrame(database)]);
         await file.datasync();
         await durable;
         await this.removal;

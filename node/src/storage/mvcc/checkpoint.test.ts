@@ -141,3 +141,17 @@ test('closing the store aborts a rewrite', async () => {
   expect([await disk.exists(`${CHECKPOINT}.tmp`), disk.openFiles]).toEqual([false, 0]);
   expect([open.totals.written, open.warnings]).toEqual([0, []]);
 });
+
+test('a rewrite gives up instead of holding more than 32 MiB of changes', async () => {
+  const disk = new MemoryDisk();
+  const open = await openStore(disk, SETTINGS);
+  await put(open, 100);
+  const { checkpoint } = open.backend;
+  const rewriting = checkpoint?.rewrite(function* () {
+    checkpoint.takeChanges = () => [new Uint8Array(33 * 1024 * 1024)];
+    open.backend.bucket('lease').put(ALL, ALL);
+    yield Uint8Array.of(0);
+  });
+  await expect(rewriting).rejects.toThrow('too many keys were written');
+  expect(await disk.exists(`${CHECKPOINT}.tmp`)).toBe(false);
+});

@@ -113,7 +113,7 @@ export const storageMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['checkpoint'],
     file: 'storage/backend/checkpoint.ts',
-    find: '[...carried, next.commitFrame(database)]',
+    find: '[...carried.all(), next.commitFrame(database)]',
     replace: '[next.commitFrame(database)]',
   },
   {
