@@ -84,7 +84,8 @@ test('keeps writing to the current file if rotation fails', () => {
   expect([...old(), 'm1.log'].map(read)).toEqual(['before\nduring\n', 'after\n']);
 });
 
-test.runIf(fs.existsSync('/dev/full'))('keeps few long lines while the disk is full', async () => {
+test('keeps few long lines while the disk is full', async ({ skip }) => {
+  skip(!fs.existsSync('/dev/full'), 'the system has no /dev/full');
   const path = join(directory, 'm1.log');
   fs.symlinkSync('/dev/full', path);
   const log = new RotatingLog(path, ROTATION);

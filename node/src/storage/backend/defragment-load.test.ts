@@ -46,7 +46,7 @@ test('large values are committed to the new file a few at a time', async () => {
   let syncs = 0;
   world.disk.options = { before: (operation) => void (syncs += Number(operation === 'datasync')) };
   await backend.defragment();
-  expect(syncs).toBeGreaterThanOrEqual(2 * (40 / 4));
+  expect(syncs).toBeGreaterThanOrEqual(2 * (40 / 8));
 });
 
 test('deletions from the part that is already copied reach the new file', async () => {

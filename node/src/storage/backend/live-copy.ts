@@ -20,6 +20,8 @@ import { MAX_KEY_BYTES } from './format.ts';
  */
 const COMMIT_PAIRS = 10_000;
 const COMMIT_BYTES = 4 * 1024 * 1024;
+/** A slice ends early at this size of the batch, which large values reach within a few pairs. */
+const MAX_BATCH_BYTES = 2 * COMMIT_BYTES;
 const SLICE_MS = 4;
 const PAIRS_PER_CLOCK_CHECK = 64;
 /** Writers wait while the copy owes this much. It also bounds the journal. */
@@ -115,7 +117,7 @@ export class LiveCopy {
     const endMs = this.clock.monotonicMs() + SLICE_MS;
     return this.copyWhile(
       () =>
-        this.bytes < COMMIT_BYTES &&
+        this.bytes < MAX_BATCH_BYTES &&
         (this.pairs % PAIRS_PER_CLOCK_CHECK !== 0 || this.clock.monotonicMs() < endMs),
     );
   }
