@@ -1,5 +1,6 @@
 // Caches what users may do, within a bound in bytes. Permissions are kept by role, so that users who
 // share a role share their memory.
+import { BoundedCache, maxBytesOfText } from '../base/index.ts';
 import type { Permission } from '../wire/gen/auth.ts';
 import { ROOT } from './identity.ts';
 import { PermittedKeys, isPermissionRange, type AccessKind } from './permissions.ts';
@@ -20,11 +21,12 @@ export interface UserRoles {
 
 export class AccessCache {
   private readonly records: AuthRecords;
-  private readonly users = new Map<string, UserRoles>();
+  private readonly users = new BoundedCache<UserRoles>(MAX_USER_BYTES, ({ roles }) =>
+    roles.reduce((bytes, role) => bytes + NAME_BYTES + maxBytesOfText(role), 0),
+  );
   private readonly byRole = new Map<string, Access>();
   /** For ranges that no single role decides. The key is the JSON of a user's roles. */
   private readonly byRoles = new Map<string, Access>();
-  private userBytes = 0;
   /** The user whose check loaded permissions last. */
   private loader: UserRoles | undefined;
   permissionBytes = 0;
@@ -40,13 +42,8 @@ export class AccessCache {
     if (known !== undefined || name === '') return known;
     const roles = this.records.users.get(name)?.roles;
     if (roles === undefined) return undefined;
-    if (this.userBytes > MAX_USER_BYTES) {
-      this.users.clear();
-      this.userBytes = 0;
-    }
     const user = { isRoot: roles.includes(ROOT), roles };
     this.users.set(name, user);
-    for (const text of [name, ...roles]) this.userBytes += NAME_BYTES + 2 * text.length;
     return user;
   }
 
@@ -85,7 +82,7 @@ export class AccessCache {
       write: new PermittedKeys(granted, 'write'),
     };
     into.set(name, access);
-    this.permissionBytes += NAME_BYTES + PERMISSION_BYTES + 2 * name.length;
+    this.permissionBytes += NAME_BYTES + PERMISSION_BYTES + maxBytesOfText(name);
     for (const permission of granted) this.permissionBytes += bytesOf(permission);
     return access;
   }

@@ -3,8 +3,14 @@
 // learns tokens from the log, but tracks their idle time locally.
 import { resourceShares, type Clock } from '../base/index.ts';
 
+/** Shared by a user's tokens, because a name can have 32 KiB. */
+interface Owner {
+  readonly name: string;
+  tokenCount: number;
+}
+
 interface Holder {
-  readonly username: string;
+  readonly owner: Owner;
   expiryMs: number;
 }
 
@@ -17,7 +23,7 @@ export class SimpleTokens {
   private readonly maxTokens: number;
   /** All tokens have the same TTL, so the order of last use is also the order of expiry. */
   private readonly holders = new Map<string, Holder>();
-  private readonly countByUser = new Map<string, number>();
+  private readonly owners = new Map<string, Owner>();
 
   /** @param maxTokens above this, a token expires early and its client logs in again */
   constructor(clock: Clock, ttlSeconds: number, maxTokens = resourceShares().simpleTokens) {
@@ -33,8 +39,9 @@ export class SimpleTokens {
   assign(token: string, username: string): void {
     this.forget(token);
     this.makeRoom();
-    this.countByUser.set(username, this.countOf(username) + 1);
-    this.holders.set(token, { username, expiryMs: this.clock.monotonicMs() + this.ttlMs });
+    const owner = this.owners.get(username) ?? { name: username, tokenCount: 0 };
+    if (owner.tokenCount++ === 0) this.owners.set(username, owner);
+    this.holders.set(token, { owner, expiryMs: this.clock.monotonicMs() + this.ttlMs });
   }
 
   /** Returns the token's user and resets its TTL. */
@@ -48,40 +55,34 @@ export class SimpleTokens {
       this.holders.delete(token);
       this.holders.set(token, holder);
     }
-    return holder.username;
+    return holder.owner.name;
   }
 
   forgetUser(username: string): void {
     for (const [token, holder] of this.holders)
-      if (holder.username === username) this.forget(token);
+      if (holder.owner.name === username) this.forget(token);
   }
 
   clear(): void {
     this.holders.clear();
-    this.countByUser.clear();
+    this.owners.clear();
   }
 
   /** Only users with at least the average number of tokens lose one early. */
   private makeRoom(): void {
-    const { holders, countByUser } = this;
+    const { holders, owners } = this;
     const nowMs = this.clock.monotonicMs();
-    for (const [token, { expiryMs, username }] of holders) {
+    for (const [token, { expiryMs, owner }] of holders) {
       if (expiryMs > nowMs && holders.size < this.maxTokens) return;
-      if (expiryMs <= nowMs || this.countOf(username) >= holders.size / countByUser.size)
-        this.forget(token);
+      if (expiryMs <= nowMs || owner.tokenCount >= holders.size / owners.size) this.forget(token);
     }
   }
 
-  private countOf(username: string): number {
-    return this.countByUser.get(username) ?? 0;
-  }
-
   private forget(token: string): void {
-    const username = this.holders.get(token)?.username;
-    if (username === undefined) return;
+    const owner = this.holders.get(token)?.owner;
+    if (owner === undefined) return;
     this.holders.delete(token);
-    if (this.countOf(username) === 1) this.countByUser.delete(username);
-    else this.countByUser.set(username, this.countOf(username) - 1);
+    if (--owner.tokenCount === 0) this.owners.delete(owner.name);
   }
 }
 

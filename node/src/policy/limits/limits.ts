@@ -23,6 +23,7 @@ interface LimitedMember extends Pick<MemberApi, 'access' | 'leases' | 'lineariza
   readonly hub: Pick<WatchHub, 'watchers' | 'onLeave'>;
   readonly world: Pick<World, 'clock'>;
   readonly logger: Logger;
+  readonly memory?: { readonly budget: { limitTableBytes: number } };
 }
 
 export class ClientLimits {
@@ -40,7 +41,15 @@ export class ClientLimits {
     this.member = member;
     this.isEnforcing = isEnforcing;
     this.table = new LimitTable(store, world.clock, logger);
-    this.table.onLoaded = () => this.recountWatchers();
+    // Limits are ordinary keys, so they count as data. Dropping some would lift them.
+    const charge = (): void => {
+      if (member.memory) member.memory.budget.limitTableBytes = this.table.heapBytes;
+    };
+    charge();
+    this.table.onLoaded = () => {
+      charge();
+      this.recountWatchers();
+    };
     this.guard = new LimitGuard(this.table);
     hub.onLeave.add((watcher) => this.watchers.remove(watcher));
   }

@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest';
 import { ApplierUnderTest } from '../../apply/testing/applier-under-test.ts';
-import { SILENT_LOGGER, utf8FromText, type Logger } from '../../base/index.ts';
+import { SILENT_LOGGER, utf8FromText } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import type { KeyValue } from '../../wire/gen/kv.ts';
-import { PutRequest } from '../../wire/gen/rpc.ts';
+import { DeleteRangeRequest, PutRequest } from '../../wire/gen/rpc.ts';
 import { LIMITS_PREFIX } from './limit.ts';
 import { LimitTable } from './table.ts';
 
@@ -21,15 +21,13 @@ test('the values under the prefix of the limits are read one at a time', async (
   expect(values.map(({ length }) => length)).toEqual([1, 1, 1]);
 });
 
-test('limits beyond 32 MiB are ignored with one warning', async () => {
+test('each limit is charged until it is deleted', async () => {
   const applier = await ApplierUnderTest.start();
-  const nameOf = (i: number) => String(10 + i).padEnd(1024 * 1024, 'x');
-  for (let i = 0; i < 34; i++) {
-    const key = utf8FromText(`${LIMITS_PREFIX}user/${nameOf(i)}`);
+  const table = new LimitTable(applier.store, new FakeClock(), SILENT_LOGGER);
+  const keys = ['a', 'b'].map((name) => utf8FromText(`${LIMITS_PREFIX}user/${name}`));
+  for (const key of keys)
     applier.apply({ put: PutRequest.create({ key, value: utf8FromText('{"watchers":1}') }) });
-  }
-  const warn = vi.fn<Logger['warn']>();
-  const table = new LimitTable(applier.store, new FakeClock(), { ...SILENT_LOGGER, warn });
-  expect([30, 31].map((i) => table.subjectsOf(nameOf(i), '', []).size)).toEqual([1, 0]);
-  expect(warn).toHaveBeenCalledOnce();
+  expect(table.heapBytes).toBe(2048);
+  applier.apply({ deleteRange: DeleteRangeRequest.create({ key: keys[0]! }) });
+  expect(table.heapBytes).toBe(1024);
 });

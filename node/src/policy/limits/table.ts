@@ -15,8 +15,7 @@ import { LIMITS_PREFIX, readLimits, subjectOf, type SubjectKind } from './limit.
 import { LimitedSubject } from './limited-subject.ts';
 
 const FIRST = utf8FromText(LIMITS_PREFIX);
-/** Limits are ordinary keys, so their number and length are up to clients. */
-const MAX_TABLE_BYTES = 32 * 1024 * 1024;
+/** The heap cost of a limit. Its name refers to the key in the index. */
 const LIMIT_BYTES = 1024;
 const LOGGED_KEY_LENGTH = 256;
 
@@ -50,6 +49,10 @@ export class LimitTable {
     });
     store.onRestored.add(() => this.load());
     this.load();
+  }
+
+  get heapBytes(): number {
+    return this.known.size * LIMIT_BYTES;
   }
 
   /** The user, the certificate and the prefixes whose limits apply to a request. */
@@ -106,19 +109,11 @@ export class LimitTable {
     this.byKind = newKinds();
     this.leases = new Set();
     const nowMs = this.clock.monotonicMs();
-    let bytes = 0;
     // One value at a time, because a client can store anything under the prefix.
     for (const text of this.keys()) {
       const [stored] = this.store.range(bytesFromLatin1(text), undefined, { isPart: true }).kvs;
       if (stored === undefined) continue;
       const key = text.slice(0, LOGGED_KEY_LENGTH);
-      bytes += LIMIT_BYTES + text.length;
-      if (bytes > MAX_TABLE_BYTES) {
-        this.logger.warn('there are too many limits; ignoring this one and those after it', {
-          key,
-        });
-        break;
-      }
       const { value, lease } = stored;
       this.leases.add(lease);
       const subject = subjectOf(text);

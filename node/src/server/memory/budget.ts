@@ -53,6 +53,8 @@ export interface StoredData {
 
 export class MemoryBudget {
   readonly limits: MemoryLimits;
+  /** What the rate limits and quotas take, in addition to their keys. */
+  limitTableBytes = 0;
   private readonly data: StoredData;
   private readonly availableHeapBytes: number;
   private readonly availableTotalBytes: number;
@@ -109,7 +111,7 @@ export class MemoryBudget {
     const { size, keyBytes } = this.data.store.indexCounts;
     const { leaseCount, attachedKeyCount } = this.data.leaseTable;
     const leaseBytes = leaseCount * LEASE_BYTES + attachedKeyCount * LEASED_KEY_BYTES;
-    return size * KEY_BYTES + keyBytes + leaseBytes;
+    return size * KEY_BYTES + keyBytes + leaseBytes + this.limitTableBytes;
   }
 
   private get revisionBytes(): number {
