@@ -210,7 +210,9 @@ phase_bench() {
   step npm run --silent bench:pressure || status=1
   step test/large/run.sh 1 1 || status=1
   # Each kind of data, at both limits.
-  step memory_seeds --seed 3 --seeds 28 || status=1
+  step memory_seeds --scenario clients --seed 3 --seeds 28 || status=1
+  step memory_seeds --scenario background --seeds 12 || status=1
+  step memory_seeds --scenario full --seeds 12 || status=1
   return "$status"
 }
 

@@ -13,6 +13,8 @@ import { parseWithoutValues, type Message } from './tally.ts';
 
 const PREFIX_BYTES = 5;
 const NEWLINE = 10;
+/** Only a call that hangs takes this long. */
+export const CALL_TIMEOUT_MS = 120_000;
 
 export interface Call {
   readonly method: Method<unknown, unknown>;
@@ -31,11 +33,13 @@ type Pace = () => Promise<void> | undefined;
 export class Client implements Disposable {
   readonly transport: Transport;
   readonly #url: string;
+  readonly #headers: Readonly<Record<string, string>>;
   readonly #cleanup = new DisposableStack();
   readonly #agent = this.#cleanup.adopt(new Agent({ keepAlive: true }), (one) => one.destroy());
   #session: ClientHttp2Session | undefined;
 
-  constructor(url: string, transport: Transport = 'grpc') {
+  constructor(url: string, transport: Transport = 'grpc', token?: string) {
+    this.#headers = token === undefined ? {} : { authorization: token };
     this.#url = url;
     this.transport = transport;
   }
@@ -58,7 +62,10 @@ export class Client implements Disposable {
 
   async unary(call: Call): Promise<Message> {
     let response: Message | undefined;
-    for await (response of this.responses(call));
+    const read = async (): Promise<void> => {
+      for await (response of this.responses(call));
+    };
+    await within(CALL_TIMEOUT_MS, call.method.path, read());
     if (response === undefined) throw new Error('the call ended without a response');
     return response;
   }
@@ -74,7 +81,7 @@ export class Client implements Disposable {
       (session) => session.destroy(),
     );
     const headers = { ':method': 'POST', ':path': method.path, 'content-type': 'application/grpc' };
-    const stream = this.#session.request(headers).on('error', () => {});
+    const stream = this.#session.request({ ...headers, ...this.#headers }).on('error', () => {});
     let ending: Message = {};
     stream.on('response', (fields) => (ending = fields));
     stream.on('trailers', (fields) => (ending = fields));
@@ -102,7 +109,8 @@ export class Client implements Disposable {
   }
 
   async *#http(url: string, bodies: string[], pace: Pace): AsyncGenerator<Buffer> {
-    const request = httpRequest(url, { method: 'POST', agent: this.#agent }).on('error', () => {});
+    const options = { method: 'POST', agent: this.#agent, headers: this.#headers };
+    const request = httpRequest(url, options).on('error', () => {});
     const [response] = (await once(request.end(bodies.join('\n')), 'response')) as [
       IncomingMessage,
     ];
@@ -118,7 +126,10 @@ export class Client implements Disposable {
   }
 
   async *#socket(url: string, bodies: string[], pace: Pace): AsyncGenerator<Buffer> {
-    const socket = new WebSocket(url, { maxPayload: 0 }).on('error', () => {});
+    const socket = new WebSocket(url, { maxPayload: 0, headers: this.#headers }).on(
+      'error',
+      () => {},
+    );
     this.#cleanup.defer(() => socket.terminate());
     try {
       await once(socket, 'open');
@@ -138,6 +149,13 @@ export class Client implements Disposable {
       socket.terminate();
     }
   }
+}
+
+export function within<T>(timeoutMs: number, what: string, work: Promise<T>): Promise<T> {
+  const late = Promise.withResolvers<never>();
+  const fail = (): void => late.reject(new Error(`${what} did not end in ${timeoutMs / 1000} s`));
+  const timer = setTimeout(fail, timeoutMs);
+  return Promise.race([work, late.promise]).finally(() => clearTimeout(timer));
 }
 
 /** The status tells how a call ended. A stream without a body is closed before it is read. */

@@ -22,6 +22,7 @@ export type Shape = (typeof SHAPES)[number];
 const VALUE = Buffer.alloc(LARGE_BYTES, 'value');
 /** What a decoded key occupies besides its bytes. */
 const OVERHEAD_BYTES = 500;
+const PADDING = '-';
 
 export const valueOf = (bytes: number): Buffer => VALUE.subarray(0, bytes);
 
@@ -39,8 +40,16 @@ export interface Span {
   readonly range: { readonly key: Buffer; readonly rangeEnd: Buffer };
 }
 
+export function keyOf(name: string, at: number, keyBytes: number): Buffer {
+  const key = Buffer.allocUnsafe(keyBytes).fill(PADDING);
+  key.write(`${name}/${String(at).padStart(8, '0')}`);
+  return key;
+}
+
+/** The end omits the padding, because two long keys do not fit in a request. */
 export function spanOf(entries: readonly Entry[]): Span {
-  const rangeEnd = Buffer.concat([entries.at(-1)!.key, Buffer.of(0)]);
+  const last = entries.at(-1)!.key;
+  const rangeEnd = Buffer.concat([last.subarray(0, last.indexOf(PADDING)), Buffer.from('~')]);
   return { entries, range: { key: entries[0]!.key, rangeEnd } };
 }
 
@@ -64,7 +73,7 @@ export function drawEntries(random: SimRandom, shape: Shape, limitBytes: number)
     mixed: () => random.shuffled([...equal(LARGE_BYTES), ...tiny(tinyKeys / 4)]),
   }[shape]();
   return sizes.map((valueBytes, at) => ({
-    key: Buffer.from(`${NAME}/${String(at).padStart(8, '0')}`.padEnd(keyBytes, '-')),
+    key: keyOf(String(NAME), at, keyBytes),
     valueBytes,
     lease: shape === 'leases' ? LEASE + BigInt(at) : LEASE,
     revision: 0,

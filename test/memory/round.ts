@@ -1,8 +1,8 @@
 // Clients that run at the same time, and the outcomes that the manual allows them.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SimRandom } from '../simulation/world/random.ts';
-import { TRANSPORTS, type Transport } from '../support/transports.ts';
-import { Client } from './client.ts';
+import type { Transport } from '../support/transports.ts';
+import type { Client } from './client.ts';
 import { MIB } from './data.ts';
 import type { Request } from './reads.ts';
 import { NOTHING, count, isEqual, sum, textOf, type Tally } from './tally.ts';
@@ -27,7 +27,8 @@ export interface Outcomes {
 }
 
 export interface Setting {
-  readonly url: string;
+  readonly connect: (transport: Transport) => Client;
+  readonly transports: readonly Transport[];
   readonly limitBytes: number;
   /** How long a stalled client reads nothing. */
   readonly stallMs: number;
@@ -50,7 +51,9 @@ export class Round implements Disposable {
   }
 
   async read(request: Request): Promise<void> {
-    const transports = request.name.startsWith('RangeStream') ? (['grpc'] as const) : TRANSPORTS;
+    const transports = request.name.startsWith('RangeStream')
+      ? (['grpc'] as const)
+      : this.#setting.transports;
     const weightBytes = request.weightBytes / 2;
     const crowd = this.#crowd(request.name, request.expected, weightBytes, transports);
     await Promise.all(
@@ -63,29 +66,42 @@ export class Round implements Disposable {
   /** `created` resolves when the watchers exist, and `ended` when they have all their events. */
   watch(watch: Watch): { created: Promise<unknown>; ended: Promise<unknown> } {
     const all = sum(Array<Tally>(watch.watchers).fill(watch.expected));
-    const calls = this.#crowd(watch.name, all, 0, TRANSPORTS).map(({ name, client, habit }) => {
-      const created = Promise.withResolvers<void>();
-      let isCreated = false;
-      const ended = this.#run(name, client, habit, async (pace) => {
-        const responses = client.responses(watch.call, () => (isCreated ? pace() : undefined));
-        const wasCanceled = await follow(watch, responses, () => {
-          isCreated = true;
-          created.resolve();
+    const calls = this.#crowd(watch.name, all, 0, this.#setting.transports).map(
+      ({ name, client, habit }) => {
+        const created = Promise.withResolvers<void>();
+        let isCreated = false;
+        const ended = this.#run(name, client, habit, async (pace) => {
+          const responses = client.responses(watch.call, () => (isCreated ? pace() : undefined));
+          const wasCanceled = await follow(watch, responses, () => {
+            isCreated = true;
+            created.resolve();
+          });
+          if (wasCanceled && this.#fits(watch.revisionBytes))
+            throw new Error('canceled, although every revision is small');
+          return wasCanceled ? 'canceled' : 'complete';
         });
-        if (wasCanceled && this.#fits(watch.revisionBytes))
-          throw new Error('canceled, although every revision is small');
-        return wasCanceled ? 'canceled' : 'complete';
-      });
-      return { created: Promise.race([created.promise, ended]), ended };
-    });
+        return { created: Promise.race([created.promise, ended]), ended };
+      },
+    );
     return {
       created: Promise.all(calls.map(({ created }) => created)),
       ended: Promise.all(calls.map(({ ended }) => ended)),
     };
   }
 
-  async write({ writes }: Change): Promise<void> {
-    const client = this.#connect(this.#random.pick(TRANSPORTS));
+  /** Makes a change once the watchers exist, and waits until they have its events. */
+  async write(change: Change, watches: readonly Watch[]): Promise<void> {
+    const live = watches.map((watch) => this.watch(watch));
+    const created = Promise.all(live.map((watch) => watch.created));
+    await Promise.all([created.then(() => this.#write(change)), ...live.map(({ ended }) => ended)]);
+  }
+
+  [Symbol.dispose](): void {
+    this.#clients.dispose();
+  }
+
+  async #write({ writes }: Change): Promise<void> {
+    const client = this.#connect(this.#random.pick(this.#setting.transports));
     await inParallel(writes, this.#random.pick([1, 8]), (write) =>
       this.#run(`${client.transport} ${write.name}`, client, 'fast', async () => {
         const outcome = await this.#send(client, write);
@@ -95,12 +111,8 @@ export class Round implements Disposable {
     );
   }
 
-  [Symbol.dispose](): void {
-    this.#clients.dispose();
-  }
-
   #connect(transport: Transport): Client {
-    return this.#clients.use(new Client(this.#setting.url, transport));
+    return this.#clients.use(this.#setting.connect(transport));
   }
 
   /** One client or many. Those that leave cost little time, so there can be more of them. */

@@ -2,22 +2,35 @@
  * `npm run test:memory` looks for a load that gets a member killed for lack of memory. It requires
  * permission to create a memory cgroup. See docs/design/testing.md#the-memory-generator.
  *
- *   --seed N       start at this seed, and run only it unless --seeds is given
- *   --seeds COUNT  the number of seeds
+ *   --seed N         start at this seed, and run only it unless --seeds is given
+ *   --seeds COUNT    the number of seeds
+ *   --limit-mib MIB  every member's memory limit, instead of the seed's
+ *   --scenario NAME  clients, background or full, instead of the seed's
  */
 import { parseArgs } from 'node:util';
 import { limitMemory } from '../bench/pressure/cgroups.ts';
 import { Report } from '../support/report.ts';
 import { MIB } from './data.ts';
-import { planOf, runSeed } from './seed.ts';
+import { SCENARIOS, planOf, titleOf } from './plan.ts';
+import { runSeed } from './seed.ts';
 
 /** Large and tiny values at 512 MiB, and long keys at 2 GiB. */
 const DEFAULT_SEEDS = [1, 2, 4];
 
-const { values } = parseArgs({ options: { seed: { type: 'string' }, seeds: { type: 'string' } } });
+const text = { type: 'string' } as const;
+const { values } = parseArgs({
+  options: { seed: text, seeds: text, 'limit-mib': text, scenario: text },
+});
 const [first, length] = [Number(values.seed ?? 1), Number(values.seeds ?? 1)];
 if (![first, length].every((number) => Number.isInteger(number) && number > 0))
   throw new Error('--seed and --seeds must be positive integers');
+const limitBytes =
+  values['limit-mib'] === undefined ? undefined : Number(values['limit-mib']) * MIB;
+if (limitBytes !== undefined && !(Number.isInteger(limitBytes) && limitBytes >= 512 * MIB))
+  throw new Error('--limit-mib must be at least 512');
+const scenario = SCENARIOS.find((name) => name === values.scenario);
+if (scenario !== values.scenario)
+  throw new Error(`--scenario must be one of ${SCENARIOS.join(', ')}`);
 const isDefault = values.seed === undefined && values.seeds === undefined;
 const seeds = isDefault ? DEFAULT_SEEDS : Array.from({ length }, (_, at) => first + at);
 
@@ -30,9 +43,10 @@ try {
 
 const report = new Report();
 for (const seed of seeds) {
-  const { shape, limitBytes } = planOf(seed);
-  await report.test(`--seed ${seed}: ${shape}, ${limitBytes / MIB} MiB`, async () =>
-    console.log(`       ${await runSeed(seed)}`),
+  const plan = planOf(seed, scenario, limitBytes);
+  await runSeed(plan).then(
+    (summary) => report.pass(`${titleOf(plan)}: ${summary}`),
+    (error: unknown) => report.fail(titleOf(plan), error),
   );
 }
 // The stalled clients of a failed seed still have timers.

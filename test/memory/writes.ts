@@ -9,7 +9,8 @@ import { NOTHING } from './tally.ts';
 
 const { KVService, LeaseService } = rpc;
 const TXN_KEYS = 120;
-const TTL_SECONDS = 86_400;
+const FORMS = ['DeleteRange', 'Txn', 'nested Txn'] as const;
+export const TTL_SECONDS = 86_400;
 
 export interface Write extends Request {
   /** Has the same effect unless the write was applied, and returns no keys. */
@@ -62,13 +63,31 @@ export function drawChange(random: SimRandom, entries: readonly Entry[]): Change
     return { name: `${writes.length} × ${writes[0]!.name}`, isDeletion: false, valueBytes, writes };
   }
   const keys = Math.ceil(entries.length / random.pick([1, 1, 8, 500, 500]));
-  const form = random.pick(['DeleteRange', 'Txn', 'nested Txn'] as const);
-  const writes =
+  const form = random.pick(FORMS);
+  return deleting(
     kind === 'revoke' && entries.at(-1)!.lease === LEASE
       ? [revocation(entries)]
-      : runsOf(entries, keys).map((run) => deletion(run, prevKv, form));
-  return { name: `${writes.length} × ${writes[0]!.name}`, isDeletion: true, valueBytes: 0, writes };
+      : runsOf(entries, keys).map((run) => deletion(run, prevKv, form)),
+  );
 }
+
+/** Deletes all entries, at once or in parts of any size and form, in any order. */
+export function drawEmptying(random: SimRandom, entries: readonly Entry[]): Change {
+  if (entries[0]!.lease === LEASE && random.chance(0.6)) return deleting([revocation(entries)]);
+  const cuts = Array.from({ length: random.pick([0, 0, 0, 1, 7, 50]) }, () =>
+    random.below(entries.length),
+  );
+  const starts = [...new Set([0, ...cuts])].sort((a, b) => a - b);
+  const parts = random.shuffled(starts.map((start, at) => entries.slice(start, starts[at + 1])));
+  return deleting(parts.map((part) => deletion(part, random.chance(0.3), random.pick(FORMS))));
+}
+
+const deleting = (writes: readonly Write[]): Change => ({
+  name: `${writes.length} × ${writes[0]!.name}`,
+  isDeletion: true,
+  valueBytes: 0,
+  writes,
+});
 
 function deletion(entries: readonly Entry[], prevKv: boolean, form: string): Write {
   const { range } = spanOf(entries);

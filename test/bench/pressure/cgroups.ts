@@ -15,10 +15,14 @@ export function limitCpu(pid: number, millicores: number): () => void {
   return () => rmdirSync(group);
 }
 
-/** A member reads its limit when it starts, so it must be started through `command`. */
-export function limitMemory(bytes: number): Disposable & { readonly command: string[] } {
+/**
+ * A member reads its limit when it starts, so it must be started through `command`.
+ * @param index distinguishes the cgroups that exist at the same time
+ */
+export function limitMemory(bytes: number, index = 0): Disposable & { readonly command: string[] } {
   const own = /:memory:(.*)/.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '';
-  const group = join(ROOT, isUnified ? '' : `memory${own}`, `binnacle-bench-${process.pid}`);
+  const name = `binnacle-bench-${process.pid}-${index}`;
+  const group = join(ROOT, isUnified ? '' : `memory${own}`, name);
   mkdirSync(group);
   writeFileSync(join(group, isUnified ? 'memory.max' : 'memory.limit_in_bytes'), String(bytes));
   // Pods have no swap, which would hide an excess.
