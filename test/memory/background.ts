@@ -51,13 +51,15 @@ function drawData(random: SimRandom, { limitBytes, members }: Plan) {
     [random.pick([1000, 30_000, LARGE_BYTES]), small, random.pick([1, 8])],
     [20, random.pick([5000, 100_000, LARGE_BYTES]), random.pick([1, 3, 50])],
   ] as const);
+  // Short runs let more combinations run in the same time.
+  const workShare = random.pick([1, 1 / 3]) / members;
   const keys = Math.min(
     (SIZING_SHARE * (limitBytes - 256 * MIB)) / (260 + 3 * keyBytes + 70 * versions),
-    MOST_KEYS / members,
-    MOST_REVISIONS / members / versions,
-    STORED_BYTES / members / versions / (keyBytes + valueBytes),
+    MOST_KEYS * workShare,
+    (MOST_REVISIONS * workShare) / versions,
+    (STORED_BYTES * workShare) / versions / (keyBytes + valueBytes),
   );
-  return { keys: Math.floor(keys), versions, keyBytes, valueBytes };
+  return { keys: Math.ceil(keys), versions, keyBytes, valueBytes };
 }
 
 /** Each writer overwrites its key. The values are small once enough has been written. */

@@ -13,6 +13,8 @@ import { parseWithoutValues, type Message } from './tally.ts';
 
 const PREFIX_BYTES = 5;
 const NEWLINE = 10;
+/** Users or roles changed during the request. etcd's clients retry it too. */
+const AUTH_CHANGED = /revision of auth store is old/;
 /** Only a call that hangs takes this long. */
 export const CALL_TIMEOUT_MS = 120_000;
 
@@ -63,7 +65,12 @@ export class Client implements Disposable {
   async unary(call: Call): Promise<Message> {
     let response: Message | undefined;
     const read = async (): Promise<void> => {
-      for await (response of this.responses(call));
+      try {
+        for await (response of this.responses(call));
+      } catch (error) {
+        if (!AUTH_CHANGED.test(String(error))) throw error;
+        await read();
+      }
     };
     await within(CALL_TIMEOUT_MS, call.method.path, read());
     if (response === undefined) throw new Error('the call ended without a response');

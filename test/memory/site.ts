@@ -11,6 +11,7 @@ import { TestCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';
 import type { Transport } from '../support/transports.ts';
 import { CALL_TIMEOUT_MS, Client, callOf } from './client.ts';
+import { NAME } from './data.ts';
 import { flagsOf, type Plan } from './plan.ts';
 import { ROOT, enableAuth, logIn } from './auth.ts';
 
@@ -61,7 +62,9 @@ export class Site implements AsyncDisposable {
         if (!isRunning && !this.#isStopping) this.#exit.reject(new Error(`${member.name} exited`));
       };
     const level = new SimRandom(plan.seed).fork('audit').pick(['metadata', 'request', 'response']);
-    writeFileSync(this.#auditPolicy, `rules: [{ level: ${level} }]`);
+    // Auditing the millions of puts that fill a member would take minutes.
+    const rules = [{ level: 'none', verbs: ['put'], prefixes: [`${NAME}/`] }, { level }];
+    writeFileSync(this.#auditPolicy, JSON.stringify({ rules }));
     const sampler = setInterval(() => this.#sample(), 50);
     this.#cleanup.defer(() => clearInterval(sampler));
     await this.#start(enableAuth);
