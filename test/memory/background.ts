@@ -42,7 +42,7 @@ export async function runBackground(steps: Steps, random: SimRandom): Promise<vo
   await steps.expectKeys(kind.name, keys);
 }
 
-function drawData(random: SimRandom, { limitBytes, members }: Plan) {
+function drawData(random: SimRandom, { limitBytes, members, features }: Plan) {
   const small = random.pick([10, 150]);
   const [keyBytes, valueBytes, versions] = random.pick([
     [20, small, random.between(500, 5000)],
@@ -51,8 +51,9 @@ function drawData(random: SimRandom, { limitBytes, members }: Plan) {
     [random.pick([1000, 30_000, LARGE_BYTES]), small, random.pick([1, 8])],
     [20, random.pick([5000, 100_000, LARGE_BYTES]), random.pick([1, 3, 50])],
   ] as const);
-  // Short runs let more combinations run in the same time.
-  const workShare = random.pick([1, 1 / 3]) / members;
+  // Short runs let more combinations run in the same time. Auditing slows every put.
+  const isShort = random.pick([false, true]) || features.includes('audit');
+  const workShare = (isShort ? 1 / 3 : 1) / members;
   const keys = Math.min(
     (SIZING_SHARE * (limitBytes - 256 * MIB)) / (260 + 3 * keyBytes + 70 * versions),
     MOST_KEYS * workShare,

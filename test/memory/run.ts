@@ -14,8 +14,11 @@ import { MIB } from './data.ts';
 import { SCENARIOS, planOf, titleOf } from './plan.ts';
 import { runSeed } from './seed.ts';
 
-/** Large and tiny values at 512 MiB, and long keys at 2 GiB. */
-const DEFAULT_SEEDS = [1, 2, 4];
+/**
+ * Clients with large and with tiny values, tasks on one member and on three, and a full member at
+ * each limit.
+ */
+const DEFAULT_SEEDS = [1, 86, 2, 57, 5, 8];
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({

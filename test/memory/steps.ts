@@ -13,7 +13,7 @@ import type { Site } from './site.ts';
 import { count } from './tally.ts';
 
 /** Only a step with a call that hangs takes this long. */
-const STEP_TIMEOUT_MS = 240_000;
+const STEP_TIMEOUT_MS = 600_000;
 const IDLE_TIMEOUT_MS = 60_000;
 const IDLE_GAUGES = [
   // The request for the metrics holds this much.
