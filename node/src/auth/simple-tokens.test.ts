@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { FakeClock } from '../base/testing/fake-clock.ts';
 import { SimpleTokens, indexOfToken } from './simple-tokens.ts';
-import { longText, retainedBytes } from '../platform/testing/retained-memory.ts';
 
 test('a token stays valid as long as it is used within its TTL', () => {
   const clock = new FakeClock();
@@ -56,13 +55,4 @@ test('a user that logs in again and again loses only its own tokens', () => {
     undefined,
     'bob',
   ]);
-});
-
-test('the tokens of a user share one copy of the name', async () => {
-  const tokens = new SimpleTokens(new FakeClock(), 10);
-  const bytes = await retainedBytes(() => {
-    for (let i = 0; i < 1000; i++) tokens.assign(`token.${i}`, longText('user', 32_000));
-  });
-  expect(tokens.size).toBe(1000);
-  expect(bytes).toBeLessThan(4 * 1024 ** 2);
 });

@@ -1,14 +1,20 @@
 // The request memory of one owner, such as a call. It knows its own size, so `release` cannot return
 // too much or too little, and may be called again.
-import type { MemoryAccount } from './account.ts';
+
+interface ChargedAccount {
+  tryAddRequest(bytes: number): boolean;
+  releaseRequest(bytes: number): void;
+  tryKeepStream(bytes: number): boolean;
+  endStream(bytes: number): void;
+}
 
 export class Charge {
-  private readonly account: MemoryAccount;
+  private readonly account: ChargedAccount;
   private bytes = 0;
   /** The part that is charged as an open stream. */
   private keptBytes = 0;
 
-  constructor(account: MemoryAccount) {
+  constructor(account: ChargedAccount) {
     this.account = account;
   }
 
