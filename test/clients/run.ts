@@ -18,6 +18,7 @@ import {
 import { run } from '../support/process.ts';
 import { Report } from '../support/report.ts';
 import { CASES, type Case } from './cases.ts';
+import { checkConcurrentWatches } from './concurrent-watch.ts';
 import { installDrivers } from './drivers.ts';
 import {
   allowedIn,
@@ -85,6 +86,7 @@ async function runEtcd(site: Site, one: Case): Promise<Table> {
 }
 
 async function compare(): Promise<void> {
+  await checkConcurrentWatches(report, serverBinary);
   await withSite(serverBinary, async (site) => {
     for (const one of cases) await report.test(one.name, () => check(site, one));
   });

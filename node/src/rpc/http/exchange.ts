@@ -46,7 +46,10 @@ export interface HttpResponder {
   ): void;
   /** Starts a streaming response. Unless it has a `content-length`, it has no idle timeout. */
   start(status: number, headers: Readonly<Record<string, string>>): void;
-  /** Returns false if the client is not keeping up; wait for `drained`. */
+  /**
+   * Over HTTP/1.1, each part is one chunk. Returns false if the client is not keeping up; wait for
+   * `drained`.
+   */
   write(part: string | Uint8Array): boolean;
   drained(): Promise<void>;
   end(): void;

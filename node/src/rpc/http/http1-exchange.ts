@@ -37,8 +37,9 @@ export class Head1 implements HttpHead {
     return this.incoming.method ?? '';
   }
 
+  /** The request line can have a whole URL (RFC 9112, section 3.2.2). */
   get url(): string {
-    return this.incoming.url ?? '';
+    return (this.incoming.url ?? '').replace(/^[a-z][a-z\d+.-]*:\/\/[^/?]*\/?/i, '/');
   }
 
   get remoteAddress(): string {
@@ -171,6 +172,12 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   write(part: string | Uint8Array): boolean {
     const length = Buffer.byteLength(part);
     if (!this.admits(length)) return false;
+    // Unless the socket is corked already, Node.js joins the writes of one tick into one chunk.
+    const { socket } = this.response;
+    if (socket?.writableCorked === 0) {
+      socket.cork();
+      process.nextTick(() => socket.uncork());
+    }
     return this.response.write(compact(part), () => this.sent(length));
   }
 

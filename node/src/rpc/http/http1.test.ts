@@ -1,4 +1,4 @@
-// Idle timeouts of HTTP/1.1 connections.
+// Request targets, chunks and idle timeouts of HTTP/1.1 connections.
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -20,6 +20,12 @@ let gone: string[];
 const handler: HttpHandler = async (request, responder) => {
   responder.onClose(() => gone.push(request.url));
   await bodyOf(request, 1000);
+  if (request.url === '/stream') {
+    responder.start(200, {});
+    for (const part of ['one', Buffer.from('two'), 'three']) responder.write(part);
+    return responder.end();
+  }
+  if (request.method === 'GET') return responder.respond(200, {}, `<${request.url}>`);
   if (request.url === '/slow') await new Promise((done) => setTimeout(done, 4 * TIMEOUT_MS));
   responder.respond(200, {}, request.url === '/long' ? LONG : 'answer');
 };
@@ -51,6 +57,22 @@ afterEach(() => {
 
 const ask = (path: string, more = ''): boolean =>
   client.write(`POST ${path} HTTP/1.1\r\nHost: x\r\n${more}\r\n`);
+
+test('each write is a chunk of its own, also within one tick', async () => {
+  ask('/stream');
+  await expect.poll(() => text).toContain('3\r\none\r\n3\r\ntwo\r\n5\r\nthree\r\n0\r\n');
+});
+
+test.each([
+  ['http://store:2379/health?serializable=true', '/health?serializable=true'],
+  ['HTTPS://[::1]:2379//v3/kv/range', '//v3/kv/range'],
+  ['http://store', '/'],
+  ['http://store?next=http://other/', '/?next=http://other/'],
+  ['/to/http://store/', '/to/http://store/'],
+])('the target %s is %s', async (target, url) => {
+  client.write(`GET ${target} HTTP/1.1\r\nHost: x\r\n\r\n`);
+  await expect.poll(() => text).toContain(`<${url}>`);
+});
 
 test('a slow handler does not time out', async () => {
   ask('/slow');
