@@ -1,7 +1,6 @@
 // Measures how large a compressed backup will be, by compressing a copy that is thrown away. An
 // estimate from earlier backups would be wrong as soon as the data compresses differently.
 import { messageOf } from '../base/index.ts';
-import { BULK_CHANNEL } from '../client/options.ts';
 import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import { compress } from './compression.ts';
 import { BackupError } from './errors.ts';
@@ -20,7 +19,7 @@ export async function compressedBytesOf(snapshot: AsyncIterable<Uint8Array>): Pr
  * @throws BackupError Source
  */
 export async function compressedBytesOfCluster(access: ClusterAccess): Promise<number> {
-  using client = openClient(access, { channelOptions: BULK_CHANNEL });
+  using client = openClient(access);
   const members = await withProgress(await surveyMembers(client), access);
   const failed = new Set<bigint>();
   let problem = 'only learners are reachable';

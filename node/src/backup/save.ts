@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, messageOf } from '../base/index.ts';
 import type { Client } from '../client/index.ts';
 import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
-import { BULK_CHANNEL } from '../client/options.ts';
 import { DigestedStream } from '../platform/index.ts';
 import { renewMarkers } from './bootstrap-markers.ts';
 import { loadCatalogIfAllowed } from './catalog.ts';
@@ -73,7 +72,7 @@ export async function save(
   options: SaveOptions,
 ): Promise<Manifest> {
   await destination.prepare();
-  using client = openClient(access, { channelOptions: BULK_CHANNEL });
+  using client = openClient(access);
   const failed = new Set<bigint>();
   for (let attempt = 1; ; attempt++) {
     const members = await withProgress(await membersWith(client, options), access);

@@ -135,8 +135,8 @@ export const TLS_OPTIONS = [
 export const DEFAULT_TIMEOUT_MS = 10_000;
 const FIRST_RECONNECT_DELAY_MS = 50;
 
-/** For snapshots. With grpc-js's window, a stream carries at most 64 KiB per round trip. */
-export const BULK_CHANNEL = { 'grpc-node.flow_control_window': 4 * 1024 * 1024 };
+/** With grpc-js's window, a connection receives at most 64 KiB per round trip. */
+const FLOW_WINDOW_BYTES = 4 * 1024 * 1024;
 
 export function channelOptions(options: ClientOptions): Partial<ChannelOptions> {
   return {
@@ -146,6 +146,7 @@ export function channelOptions(options: ClientOptions): Partial<ChannelOptions> 
     'grpc.max_reconnect_backoff_ms': options.maxReconnectDelayMs ?? 2_000,
     'grpc.max_receive_message_length': -1,
     'grpc.max_send_message_length': -1,
+    'grpc-node.flow_control_window': FLOW_WINDOW_BYTES,
     // Keeps one client's broken connections from affecting another client.
     'grpc.use_local_subchannel_pool': 1,
     'grpc.enable_http_proxy': 0,

@@ -1,6 +1,6 @@
 // Connection settings for the cluster that a command or a job works on.
 import { join } from 'node:path';
-import { Client, type ClientOptions, type Login, type TlsOptions } from '../client/index.ts';
+import { Client, type Login, type TlsOptions } from '../client/index.ts';
 
 /** Certificate files for the client and peer ports. */
 export interface ClusterTls {
@@ -32,12 +32,8 @@ export interface ClusterAccess {
   readonly kind: 'endpoints' | 'local' | 'kubernetes';
 }
 
-export function openClient(
-  access: ClusterAccess,
-  options: Pick<ClientOptions, 'channelOptions'> = {},
-): Client {
+export function openClient(access: ClusterAccess): Client {
   return new Client({
-    ...options,
     endpoints: access.endpoints,
     ...access.login,
     ...(access.tls === undefined ? {} : { tls: access.tls.client }),

@@ -10,7 +10,6 @@ import {
   StatusError,
 } from '../../base/index.ts';
 import type { Client } from '../../client/index.ts';
-import { BULK_CHANNEL } from '../../client/options.ts';
 import type { Transport } from '../../client/transport.ts';
 import { AlarmAction, MaintenanceService, type AlarmMember } from '../../wire/gen/rpc.ts';
 import { exactly, type Command } from '../../terminal/commands.ts';
@@ -87,8 +86,7 @@ async function saveSnapshot(args: readonly string[], flags: Flags): Promise<void
     });
     return storageVersion;
   };
-  const bulk = { channelOptions: BULK_CHANNEL };
-  const version = await withClient(flags, work, [endpoint], bulk).catch((error: unknown) => {
+  const version = await withClient(flags, work, [endpoint]).catch((error: unknown) => {
     const isFromServer = error instanceof StatusError || error instanceof EtcdError;
     throw isFromServer && hasEtcdName() ? new ExitError(EXIT_INTERRUPTED, error.message) : error;
   });

@@ -91,9 +91,8 @@ export async function withClient<T>(
   flags: Flags,
   work: (client: Client) => Promise<T>,
   endpoints?: readonly string[],
-  options: Pick<ClientOptions, 'channelOptions'> = {},
 ): Promise<T> {
-  using client = new Client({ ...(await clientOptions(flags, endpoints)), ...options });
+  using client = new Client(await clientOptions(flags, endpoints));
   const list = (timeoutMs: number) => client.cluster.list({ serializable: true, timeoutMs });
   return await whileReachable(list, work(client), reachableWithinMs(flags));
 }
