@@ -1,6 +1,7 @@
 // Creates, renews and loads certificate authorities.
-import { createPrivateKey, X509Certificate, type webcrypto } from 'node:crypto';
+import { X509Certificate, type webcrypto } from 'node:crypto';
 import { messageOf } from '../base/index.ts';
+import { privateKeyOf } from '../platform/crypto/pem-keys.ts';
 import type { Pair } from './pem.ts';
 import {
   BACKDATE_MS,
@@ -62,7 +63,7 @@ export async function readAuthority(pair: Pair): Promise<Authority> {
       cause: error,
     });
   }
-  if (!certificate.checkPrivateKey(createPrivateKey(pair.key)))
+  if (!certificate.checkPrivateKey(privateKeyOf(pair.key)))
     throw new Error('the key does not match the certificate');
   // Node.js prints one attribute per line, but the generator needs a single line.
   return { subject: certificate.subject.split('\n').join(', '), certificate, keys };

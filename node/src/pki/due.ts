@@ -1,7 +1,8 @@
 // Decides whether a certificate must be reissued, and why.
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { messageOf } from '../base/index.ts';
+import { privateKeyOf } from '../platform/crypto/pem-keys.ts';
 import type { LeafUsage, WantedLeaf } from './leaf.ts';
 import type { Pair } from './pem.ts';
 import { BACKDATE_MS, MS_PER_DAY } from './signing.ts';
@@ -26,7 +27,7 @@ export function reasonToIssue(
   if (leaf === undefined) return 'new';
   try {
     const certificate = new X509Certificate(leaf.certificate);
-    if (!certificate.checkPrivateKey(createPrivateKey(leaf.key))) return 'the key did not match';
+    if (!certificate.checkPrivateKey(privateKeyOf(leaf.key))) return 'the key did not match';
     const isIssuer = (one: X509Certificate) =>
       certificate.checkIssued(one) && certificate.verify(one.publicKey);
     if (!authorities.some(isIssuer)) return 'the CA changed';

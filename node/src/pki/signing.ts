@@ -1,7 +1,8 @@
 // Keys, serial numbers, key identifiers and signatures for the certificates that Binnacle issues.
-import { createPrivateKey, randomBytes, webcrypto, KeyObject, createPublicKey } from 'node:crypto';
+import { randomBytes, webcrypto, KeyObject, createPublicKey } from 'node:crypto';
 import 'reflect-metadata';
 import type { Extension, PublicKey, X509CertificateGenerator } from '@peculiar/x509';
+import { privateKeyOf } from '../platform/crypto/pem-keys.ts';
 
 /** Loaded on first use, to keep it out of the startup time. */
 export type X509 = typeof import('@peculiar/x509');
@@ -29,7 +30,7 @@ export function newKeys(): Promise<webcrypto.CryptoKeyPair> {
  * @throws Error unless it is a P-256 key
  */
 export async function keysOf(pem: string): Promise<webcrypto.CryptoKeyPair> {
-  const key = createPrivateKey(pem);
+  const key = privateKeyOf(pem);
   const privateKey = key.toCryptoKey(KEY_ALGORITHM, true, ['sign']);
   const publicKey = createPublicKey(key).toCryptoKey(KEY_ALGORITHM, true, ['verify']);
   return { privateKey, publicKey };

@@ -1,7 +1,8 @@
 // Validates certificates from any issuer.
-import { createPrivateKey, type X509Certificate } from 'node:crypto';
+import { type X509Certificate } from 'node:crypto';
 import { messageOf } from '../base/index.ts';
 import { missingNames, missingUsages, type Pair, type WantedLeaf } from '../pki/index.ts';
+import { privateKeyOf } from '../platform/crypto/pem-keys.ts';
 import { namesText } from '../platform/x509/names.ts';
 import { pathOf } from '../platform/x509/path.ts';
 import {
@@ -19,7 +20,7 @@ import {
  */
 const inspectKey = cached((certificate: string, key: string): { curve: string } | string => {
   try {
-    const privateKey = createPrivateKey(key);
+    const privateKey = privateKeyOf(key);
     if (readableCertificates(certificate)[0]?.checkPrivateKey(privateKey) !== true)
       return 'has a tls.key that does not match its tls.crt';
     return { curve: privateKey.asymmetricKeyDetails?.namedCurve ?? '' };

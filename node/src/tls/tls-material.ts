@@ -1,13 +1,19 @@
 // Validates a set of certificate files, so that truncated or mismatched ones are never used.
-import { constants, createPrivateKey, X509Certificate } from 'node:crypto';
+import { constants, X509Certificate } from 'node:crypto';
 import * as fs from 'node:fs';
-import type { SecureContext, SecureContextOptions } from 'node:tls';
+import type { SecureContext } from 'node:tls';
 import { messageOf } from '../base/index.ts';
 import { fingerprintOf } from '../pki/pem.ts';
+import { privateKeyOf } from '../platform/crypto/pem-keys.ts';
 import { revocationCheck, type RevocationCheck } from './revocation.ts';
 import type { TlsSettings } from '../server-flags/tls-settings.ts';
 import { endMs, pathOf } from '../platform/x509/path.ts';
-import { createTlsContext, machineCas, PEM_CERTIFICATE } from '../platform/x509/trust.ts';
+import {
+  createTlsContext,
+  machineCas,
+  PEM_CERTIFICATE,
+  type ContextOptions,
+} from '../platform/x509/trust.ts';
 
 /**
  * The certificate files of one endpoint, named after etcd's flags. Empty or absent means unused.
@@ -100,7 +106,7 @@ export function contextsFrom(
  * OpenSSL rejects short keys and weak signatures anywhere in the chain without naming the
  * certificate.
  */
-function contextOf(certFile: string, options: SecureContextOptions): SecureContext {
+function contextOf(certFile: string, options: ContextOptions): SecureContext {
   try {
     return createTlsContext(options);
   } catch (error) {
@@ -153,7 +159,7 @@ function readPair(
   const leaf = chain[0];
   let privateKey;
   try {
-    privateKey = createPrivateKey(key);
+    privateKey = privateKeyOf(key);
   } catch (error) {
     throw new Error(`${keyFile} contains no valid private key: ${messageOf(error)}`, {
       cause: error,

@@ -3,7 +3,6 @@
 import {
   constants,
   createHmac,
-  createPrivateKey,
   createPublicKey,
   createSecretKey,
   sign,
@@ -14,6 +13,7 @@ import {
 } from 'node:crypto';
 import { BoundedCache, maxBytesOfText } from '../../base/bounded-cache.ts';
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
+import { privateKeyOf, publicKeyOf } from './pem-keys.ts';
 import type { Clock } from '../../base/world.ts';
 
 export interface JsonWebTokenOptions {
@@ -72,8 +72,8 @@ export class JsonWebTokens {
       this.verifying = this.signing;
       return;
     }
-    this.signing = privateKey && createPrivateKey(Buffer.from(privateKey));
-    const given = publicKey && createPublicKey(Buffer.from(publicKey));
+    this.signing = privateKey && privateKeyOf(privateKey);
+    const given = publicKey && publicKeyOf(publicKey);
     const own = this.signing && createPublicKey(this.signing);
     const verifying = given ?? own;
     if (verifying === undefined) throw new Error(`${method} requires priv-key, pub-key, or both`);

@@ -3,18 +3,24 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import tls from 'node:tls';
+import { privateKeyOf } from '../crypto/pem-keys.ts';
 import { hasValidChain } from './chain.ts';
 import { presentedWith } from './path.ts';
 
 export const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
+export type ContextOptions = tls.SecureContextOptions & { key?: string | Buffer | undefined };
+
 /** The CA certificates of each context, parsed when first needed. */
 const anchorsOf = new WeakMap<tls.SecureContext, () => readonly X509Certificate[]>();
 
 /**
- * `tls.createSecureContext`, with every certificate in `ca` as a trust anchor, self-signed or not.
+ * `tls.createSecureContext`, with every certificate in `ca` as a trust anchor, self-signed or not,
+ * and a key under any label.
  */
-export function createTlsContext(options: tls.SecureContextOptions): tls.SecureContext {
+export function createTlsContext({ key, ...others }: ContextOptions): tls.SecureContext {
+  const pkcs8 = key && privateKeyOf(key).export({ type: 'pkcs8', format: 'pem' });
+  const options = { ...others, key: pkcs8 };
   const { ca } = options;
   // The flag would make Node copy its store of public CAs, which are all self-signed.
   if (ca === undefined) return tls.createSecureContext(options);
