@@ -133,8 +133,10 @@ describe('values follow YAML 1.1 as Go reads it', () => {
     ['quota-backend-bytes: 8_000_000_000', { quotaBackendBytes: 8e9 }],
     ['quota-backend-bytes: 8e9', { quotaBackendBytes: 8e9 }],
     ['quota-backend-bytes: -1', { quotaBackendBytes: -1 }],
-    ['name: on', { name: 'true' }],
-    ['name: 007', { name: '7' }],
+    ['cors: ""', { cors: ['*'] }],
+    ['listen-peer-urls: ""', { listenPeerUrls: ['http://localhost:2380'] }],
+    ['name: 7', { name: '7' }],
+    ['proxy: off', { name: 'default' }],
     ['name: "007"', { name: '007' }],
     ['name: 12:30:45', { name: '12:30:45' }],
     ['name: 12345678901234567890', { name: '12345678901234567890' }],
@@ -151,6 +153,24 @@ describe('values follow YAML 1.1 as Go reads it', () => {
   ])('%j', (text, expected) => {
     expect(read(text).config).toMatchObject(expected);
   });
+});
+
+test.each([
+  'name: 010',
+  'name: on',
+  'data-dir: 2026.10',
+  'initial-cluster-token: 1e3',
+  'log-outputs: [stderr, 0x1]',
+  'x: &x {name: +1}\n<<: *x',
+  'client-transport-security: {cert-file: 1_0}',
+])('text that YAML would change is rejected: %j', (text) => {
+  expect(() => read(text)).toThrow('is not quoted, so YAML changes it');
+});
+
+test('a certificate at the top level is ignored only if no client URL uses TLS', () => {
+  const pair = 'cert-file: c\nkey-file: k\n';
+  expect(read(pair).ignored).toEqual(['cert-file', 'key-file']);
+  expect(() => read(`${pair}listen-metrics-urls: HTTPS://127.0.0.1:9`)).toThrow('at the top level');
 });
 
 test('a file can set listen-client-urls without advertise-client-urls', () => {

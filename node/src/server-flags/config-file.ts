@@ -9,9 +9,13 @@ import { booleanOf } from './flag-reader.ts';
 import { FLAG_BY_NAME, type FlagSpec } from './flag-specs.ts';
 import { ConfigError } from './flag-values.ts';
 import { FORMER_FLAGS } from './former-flags.ts';
-import { parseGoYaml } from './go-yaml.ts';
+import { parseGoYaml, type GoYaml } from './go-yaml.ts';
 
 const FORMER_BY_NAME = new Map(FORMER_FLAGS.map((flag) => [flag.name, flag]));
+
+const EMPTY_MEANS_DEFAULT = /-urls$|^cors$|^host-whitelist$/;
+
+type Mapping = Readonly<Record<string, unknown>>;
 
 export interface FileListeners {
   /** Called for each unrecognized key in the configuration file. */
@@ -27,15 +31,16 @@ export function flagsFromFile(
 ): Map<string, string> {
   const values = new Map<string, string>();
   const misplaced: Misplaced[] = [];
-  const read = (section: string, content: object): void => {
+  const read = (section: string, content: Mapping, written: Mapping): void => {
     for (const [name, value] of Object.entries(content)) {
       // Keys are case-insensitive, as in Go's encoding/json.
       const key = `${section}${name.toLowerCase()}`;
       const flag = FLAG_BY_KEY.get(key);
       const spec = flag === undefined ? FORMER_BY_NAME.get(key) : FLAG_BY_NAME.get(flag);
       if (spec !== undefined) {
-        if (value === null) continue;
+        if (value === null || (value === '' && EMPTY_MEANS_DEFAULT.test(key))) continue;
         const text = textOf(path, spec, value);
+        if (flag !== undefined) rejectRewritten(path, spec, text, written[name]);
         const tlsKey = tlsKeyOf(spec.name);
         if (tlsKey !== undefined && section === '') misplaced.push({ name, text, tlsKey });
         else if ((values.get(spec.name) ?? text) === text) values.set(spec.name, text);
@@ -48,18 +53,23 @@ export function flagsFromFile(
           `${path}: ${section}${name} is not supported, and ignoring it could admit connections that etcd rejects. Remove it, and restrict access with a dedicated CA, allowed-hostname or authentication`,
         );
       } else if (SECTIONS.has(key)) {
-        if (value !== null) read(`${key}.`, mappingOf(`${path}: ${key}`, value));
+        const place = `${path}: ${key}`;
+        if (value !== null)
+          read(`${key}.`, mappingOf(place, value), mappingOf(place, written[name]));
       } else {
         rejectMisspelled(path, section, name);
         onIgnoredKey?.(`${section}${name}`);
       }
     }
   };
-  const content = parseConfigFile(readConfigFile(path), path) ?? {};
+  const { content, written } = parseConfigFile(readConfigFile(path), path);
   const misread = misreadIn(content);
   if (misread !== undefined) throw new ConfigError(`${path}: ${misread}`);
-  read('', mappingOf(path, content));
-  for (const one of misplaced) rejectIfEffective(path, one, values);
+  if (content !== null) read('', mappingOf(path, content), mappingOf(path, written));
+  for (const one of misplaced) {
+    if (isUnusedCertificate(one, values)) onIgnoredKey?.(one.name);
+    else rejectIfEffective(path, one, values);
+  }
   if (values.size === 0) onEmptyFile?.(path);
   // Unlike the command line, a file may set listen-client-urls without this key.
   const advertised = 'advertise-client-urls';
@@ -73,6 +83,13 @@ interface Misplaced {
   readonly name: string;
   readonly text: string;
   readonly tlsKey: string;
+}
+
+const CLIENT_URL_FLAGS = ['listen-client-urls', 'listen-client-http-urls', 'listen-metrics-urls'];
+
+function isUnusedCertificate({ tlsKey }: Misplaced, values: ReadonlyMap<string, string>): boolean {
+  const usesTls = CLIENT_URL_FLAGS.some((flag) => /(https|unixs):/i.test(values.get(flag) ?? ''));
+  return !usesTls && /^client-transport-security\.(client-)?(cert|key)-file$/.test(tlsKey);
 }
 
 /** Applying it would differ from etcd, and ignoring it would drop protection that was intended. */
@@ -98,7 +115,7 @@ function readConfigFile(path: string): string {
   }
 }
 
-function parseConfigFile(text: string, path: string): unknown {
+function parseConfigFile(text: string, path: string): GoYaml {
   try {
     return parseGoYaml(text);
   } catch (error) {
@@ -110,8 +127,8 @@ function parseConfigFile(text: string, path: string): unknown {
   }
 }
 
-function mappingOf(place: string, value: unknown): object {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
+function mappingOf(place: string, value: unknown): Mapping {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { ...value };
   throw new ConfigError(`${place} must be a mapping of keys to values`);
 }
 
@@ -135,4 +152,17 @@ function textOf(path: string, spec: Pick<FlagSpec, 'name' | 'kind'>, value: unkn
   if (spec.kind === 'duration' && isNumber) return `${value}ns`;
   if (isNumber || typeof value === 'string' || typeof value === 'boolean') return String(value);
   throw new ConfigError(`${path}: ${spec.name} must be a single value`);
+}
+
+/** YAML reads `010` as 8, and `on` as true. The error omits the value, which can be a password. */
+function rejectRewritten(
+  path: string,
+  { name, kind }: Pick<FlagSpec, 'name' | 'kind'>,
+  text: string,
+  written: unknown,
+): void {
+  if ((kind !== 'string' && kind !== 'list') || text === String(written)) return;
+  throw new ConfigError(
+    `${path}: the value of ${name} is not quoted, so YAML changes it into a number or a boolean. Put it in quotes`,
+  );
 }

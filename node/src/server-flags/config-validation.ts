@@ -115,6 +115,7 @@ function* certificate(
 ): Iterable<string> {
   const prefix = side === 'peer' ? '--peer-' : '--';
   const flags = [`${prefix}cert-file`, `${prefix}key-file`];
+  if (side === 'client' && !urls.some(isSecure)) return;
   if ((certFile === '') !== (keyFile === '')) yield `${flags.join(' and ')} must be set together`;
   if (certFile !== '' || auto) return;
   for (const url of urls.filter(isSecure))

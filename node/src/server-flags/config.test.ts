@@ -197,7 +197,9 @@ describe('values', () => {
     expect(refusal(['--listen-client-urls=http://127.0.0.1:1'])).toContain(
       '--advertise-client-urls',
     );
-    expect(refusal(['--cert-file=x'])).toContain('--cert-file and --key-file');
+    expect(refusal(['--cert-file=x', '--listen-metrics-urls=https://127.0.0.1:1'])).toContain(
+      '--cert-file and --key-file',
+    );
     expect(refusal(['--peer-key-file=x'])).toContain('--peer-cert-file and --peer-key-file');
     expect(refusal(['--listen-peer-urls=https://127.0.0.1:1'])).toContain('--peer-cert-file');
     for (const flag of ['--listen-client-http-urls', '--listen-metrics-urls']) {

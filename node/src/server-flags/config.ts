@@ -18,6 +18,8 @@ export type KubernetesConfig = Readonly<NonNullable<ServerConfig['kubernetes']>>
 /** The values of --v2-deprecation with which etcd 3.6 starts although there are v2 keys. */
 const DROPS_V2_KEYS = ['write-only-drop-data', 'write-only-skip-check', 'gone'];
 
+const DEFAULT_CLIENT_URL = 'http://localhost:2379';
+
 export function readConfig(values: FlagValues) {
   const read = new FlagReader(values);
   const automatic = (flag: string): boolean =>
@@ -39,6 +41,7 @@ export function readConfig(values: FlagValues) {
 function member(read: FlagReader) {
   const name = read.text('name');
   const advertisePeerUrls = read.urls('initial-advertise-peer-urls');
+  const advertiseClientUrls = read.urls('advertise-client-urls');
   return {
     name,
     dataDir: read.text('data-dir') || `${name}.etcd`,
@@ -52,7 +55,8 @@ function member(read: FlagReader) {
     listenClientHttpUrls: read.urls('listen-client-http-urls'),
     listenMetricsUrls: read.urls('listen-metrics-urls'),
     advertisePeerUrls,
-    advertiseClientUrls: read.urls('advertise-client-urls'),
+    advertiseClientUrls:
+      advertiseClientUrls.length > 0 ? advertiseClientUrls : [DEFAULT_CLIENT_URL],
     /** How long the stale-disk check waits for all peers. 0 waits indefinitely. */
     vouchTimeoutMs: read.duration('vouch-timeout'),
     initialCluster: initialCluster(read, name, advertisePeerUrls),

@@ -1,6 +1,6 @@
 // Parses YAML as etcd does (go.yaml.in/yaml/v2): YAML 1.1 booleans and nulls, Go number literals,
 // and the last of duplicate keys. Quoted scalars are always strings.
-import { parseAllDocuments, type ScalarTag } from 'yaml';
+import { parseAllDocuments, visit, type ScalarTag } from 'yaml';
 import { integerOf } from './go-integer.ts';
 
 const tag = (name: string, test: RegExp, resolve: ScalarTag['resolve']): ScalarTag => ({
@@ -24,11 +24,18 @@ function floatOf(text: string): number | undefined {
   return isFloat ? Number(plain) : undefined;
 }
 
+export interface GoYaml {
+  /** Strings, booleans, bigints, numbers, null, arrays and objects. */
+  readonly content: unknown;
+  /** The same, but every scalar is the string that the file has. */
+  readonly written: unknown;
+}
+
 /**
- * Returns the first document as strings, booleans, bigints, numbers, null, arrays and objects.
+ * Returns the first document.
  * @throws Error for invalid YAML
  */
-export function parseGoYaml(text: string): unknown {
+export function parseGoYaml(text: string): GoYaml {
   const documents = parseAllDocuments(text, {
     schema: 'failsafe',
     customTags: TAGS,
@@ -36,8 +43,14 @@ export function parseGoYaml(text: string): unknown {
     uniqueKeys: false,
   });
   const first = 'empty' in documents ? undefined : documents[0];
-  if (first === undefined) return null;
+  if (first === undefined) return { content: null, written: null };
   const [error] = first.errors;
   if (error !== undefined) throw error;
-  return first.toJS() as unknown; // typed any by the library
+  const content: unknown = first.toJS();
+  visit(first, {
+    Scalar(place, scalar) {
+      if (place !== 'key') scalar.value = scalar.source;
+    },
+  });
+  return { content, written: first.toJS() };
 }

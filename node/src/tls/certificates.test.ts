@@ -2,7 +2,14 @@ import { expect, test } from 'vitest';
 import { createSecureContext } from 'node:tls';
 import type { TlsFiles } from './tls-files.ts';
 import type { TlsPolicy } from '../server-flags/tls-policy.ts';
-import { clientSecurity, metricsSecurity, peerTlsOf, type Certificates } from './certificates.ts';
+import { SILENT_LOGGER } from '../base/index.ts';
+import {
+  clientSecurity,
+  metricsSecurity,
+  openCertificates,
+  peerTlsOf,
+  type Certificates,
+} from './certificates.ts';
 import type { LiveTls } from './tls-policy.ts';
 import { buildConfig } from '../server-flags/build-config.ts';
 
@@ -114,4 +121,15 @@ test('a new member that found its peers only through DNS requires certificates f
   // signs.
   expect(options({}, false)).toBeUndefined();
   expect(options({ 'peer-trusted-ca-file': 'ca' }, true)).toBeUndefined();
+});
+
+test('the client certificate is opened only if a URL uses it', async () => {
+  const open = (flags: Record<string, string>) =>
+    openCertificates(
+      config({ 'tls-dir': '', 'cert-file': 'missing.crt', ...flags }),
+      SILENT_LOGGER,
+    );
+  expect((await open({})).client).toBeUndefined();
+  const secure = { 'key-file': 'missing.key', 'listen-metrics-urls': 'https://127.0.0.1:9' };
+  await expect(open(secure)).rejects.toThrow('missing.crt');
 });

@@ -61,6 +61,14 @@ async function openSide(
   urls: readonly string[],
   logger: Logger,
 ): Promise<TlsFiles | undefined> {
+  // Templates set these paths even if the files do not exist. Peers can have https:// URLs anyway.
+  if (side === 'client' && !urls.some(isSecure)) {
+    if (tls.certFile !== '')
+      logger.warn('ignoring the client certificate files, because no client URL uses TLS', {
+        'cert-file': tls.certFile,
+      });
+    return undefined;
+  }
   let { certFile, keyFile } = tls;
   if (certFile === '' && tls.auto && urls.some(isSecure)) {
     const hosts = urls.map((url) => new URL(url).host);

@@ -71,6 +71,7 @@ async function configured(crlFile: string): Promise<[ServerConfig, Certificates]
     [`${prefix}trusted-ca-file`, join(directory, 'root.crt')],
     [`${prefix === '' ? 'client-' : prefix}crl-file`, join(directory, crlFile)],
   ]);
+  flags.push(['listen-client-urls', URL_OF_CLIENTS], ['advertise-client-urls', URL_OF_CLIENTS]);
   const config = buildConfig(new Map(flags as [string, string][])); // pairs, as written here
   const certificates = await openCertificates(config, SILENT_LOGGER);
   closers.push(() => certificates.close());

@@ -1,23 +1,18 @@
 // Whatever command line etcd 3.5, 3.6 or 3.7 starts with, Binnacle accepts. Binnacle parses every
 // case, and etcd is started only with those that it rejects.
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { collectFlags } from '../../../node/src/server-flags/collect-flags.ts';
 import { FLAG_SPECS } from '../../../node/src/server-flags/flag-specs.ts';
 import { FORMER_FLAGS } from '../../../node/src/server-flags/former-flags.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { COMBINATIONS, spellingsOf } from './flag-spellings.ts';
 import { ETCD, NOT_BUILT } from './mixed-cluster.ts';
+import { logOfStart } from './start-etcd.ts';
 import { buildConfig } from '../../../node/src/server-flags/build-config.ts';
 
 const KINDS = new Map([...FLAG_SPECS, ...FORMER_FLAGS].map(({ name, kind }) => [name, kind]));
-const START_TIMEOUT_MS = 30_000;
 
 /** Binnacle's error, or undefined if it accepts the command line. */
 function rejectionOf(argv: readonly string[]): string | undefined {
@@ -41,28 +36,9 @@ function commandLine(args: readonly string[], [client, peer, other]: readonly nu
 
 /** Whether etcd gets as far as serving a write. */
 async function works(etcd: string, args: readonly string[]): Promise<boolean> {
-  const cwd = await mkdtemp(join(tmpdir(), 'binnacle-flags-'));
   const ports = await freePorts(3);
-  const child = spawn(etcd, commandLine(args, ports), { cwd, stdio: ['ignore', 'ignore', 'pipe'] });
-  let log = '';
-  child.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()));
-  const exited = once(child, 'exit');
-  const signal = AbortSignal.timeout(START_TIMEOUT_MS);
-  const put = { method: 'POST', body: '{"key":"YQ=="}', signal };
-  try {
-    while (child.exitCode === null && !signal.aborted) {
-      const response = await fetch(`http://127.0.0.1:${ports[0]}/v3/kv/put`, put).catch(() => {});
-      if (response !== undefined) return response.ok;
-      // It may have been told to listen elsewhere.
-      if (args.join().includes('listen-client-urls') && log.includes('serving client')) return true;
-      await Promise.race([exited, sleep(20)]);
-    }
-    return false;
-  } finally {
-    child.kill('SIGKILL');
-    await exited;
-    await rm(cwd, { recursive: true });
-  }
+  const clientPort = args.join().includes('listen-client-urls') ? undefined : ports[0];
+  return (await logOfStart(etcd, { argv: commandLine(args, ports), clientPort })) !== undefined;
 }
 
 async function flagsOf(etcd: string): Promise<string[]> {
