@@ -1,5 +1,6 @@
 // Generates the code that sizes, writes and reads one field of a message.
 import type protobuf from 'protobufjs';
+import { camelCase } from '../src/wire/camel-case.ts';
 
 const wordsOf = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
@@ -14,24 +15,6 @@ const SATURATED_FIELDS = wordsOf(`
   min_create_revision max_create_revision
   Compare.version Compare.create_revision Compare.mod_revision
 `);
-
-/** `grantedTTL` → `grantedTtl`, `member_ID` → `memberId`. `raftAppliedIndex` is unchanged. */
-export function camelCase(name: string): string {
-  const words = name
-    .replace(/([a-z0-9])([A-Z])/g, '$1_$2')
-    .replace(
-      /([A-Z]+)(s)?(?=_|$)/g,
-      (_, upper: string, plural = '') => upper.toLowerCase() + plural,
-    )
-    .split('_')
-    .filter((word) => word !== '');
-  return words
-    .map(
-      (word, i) =>
-        (i === 0 ? word.charAt(0).toLowerCase() : word.charAt(0).toUpperCase()) + word.slice(1),
-    )
-    .join('');
-}
 
 /** varint, 64 bits, length-delimited, 32 bits */
 type WireType = 0 | 1 | 2 | 5;

@@ -8,15 +8,9 @@ import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import protobuf from 'protobufjs';
+import { camelCase } from '../src/wire/camel-case.ts';
 import { jsonFieldsText } from './json-fields.ts';
-import {
-  camelCase,
-  messageField,
-  scalar,
-  scalarField,
-  withoutOthers,
-  type Scalar,
-} from './field-code.ts';
+import { messageField, scalar, scalarField, withoutOthers, type Scalar } from './field-code.ts';
 
 const PROTO_DIR = fileURLToPath(new URL('.', import.meta.url));
 const OUT_DIR = fileURLToPath(new URL('../src/wire/gen/', import.meta.url));

@@ -73,7 +73,7 @@ const MODULES: Record<string, readonly string[]> = {
     'cluster-config',
   ],
   console: ['base', 'wire', 'platform', 'client'],
-  terminal: ['base', 'platform', 'server-flags', 'client'],
+  terminal: ['base', 'wire', 'platform', 'server-flags', 'client'],
   status: ['base', 'wire', 'platform', 'client', 'kubernetes', 'kubeadm'],
   'cluster-config': ['base', 'platform', 'server-flags', 'kubernetes'],
   kubectl: [
@@ -242,7 +242,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   ],
   'test/walk': ['client'],
   'test/transcripts': ['base', 'wire', 'storage'],
-  'node/proto': ['console'],
+  'node/proto': ['console', 'wire'],
   'node/reference': [
     'cli',
     'cluster-config',

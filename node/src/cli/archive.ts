@@ -26,7 +26,8 @@ import { settingsOf } from './backup/settings.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, durationFlag, intFlag, type Flags } from '../terminal/flags.ts';
 import { loginOf } from '../terminal/login.ts';
-import { WRITE_OUT, formatOf, jsonText } from '../terminal/output.ts';
+import { WRITE_OUT, formatOf } from '../terminal/output.ts';
+import { jsonText } from '../wire/json/go-json.ts';
 import { soleCommand } from '../terminal/program.ts';
 import { podAccess } from './ctl/pod-access.ts';
 

@@ -14,8 +14,10 @@ const name = startedAs();
 const argv = process.argv.slice(2);
 const [word, ...rest] = [...(name.endsWith('kubectl-binnacle') ? ['kubectl'] : []), ...argv];
 const isServer = hasEtcdName() ? name === 'etcd' : word === undefined || word.startsWith('-');
-// A lease must be renewed even if nobody reads the confirmations.
-if (isServer || (hasEtcdName() && !argv.includes('keep-alive'))) useBlockingOutput();
+// Otherwise a pipe's output piles up in memory. A lease must be renewed even if nobody reads the
+// confirmations.
+const isTool = hasEtcdName() || word === 'ctl';
+if (isServer || (isTool && !argv.includes('keep-alive'))) useBlockingOutput();
 
 if (isServer) {
   orExit(() => requireText(argv));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { jsonText } from './output.ts';
+import { jsonText } from '../wire/json/go-json.ts';
 import { drawTable } from './table.ts';
 
 test("tables match etcdctl's", () => {

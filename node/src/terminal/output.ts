@@ -1,5 +1,5 @@
 // Prints rows in the format selected by -w.
-import { printable } from '../base/index.ts';
+import { jsonText } from '../wire/json/go-json.ts';
 import { boolFlag, type FlagSpec, type Flags } from './flags.ts';
 import { drawTable, simpleRow } from './table.ts';
 
@@ -40,17 +40,4 @@ export function printRows(flags: Flags, { headers, rows, json }: Rows): void {
     case 'simple':
       process.stdout.write(rows.map(simpleRow).join(''));
   }
-}
-
-/** Formats JSON as etcd's tools do: 64-bit integers as numbers, and bytes as base64. */
-export function jsonText(value: unknown): string {
-  if (typeof value === 'bigint') return String(value);
-  if (value instanceof Uint8Array) return `"${Buffer.from(value).toString('base64')}"`;
-  if (Array.isArray(value)) return `[${value.map(jsonText).join(',')}]`;
-  if (typeof value !== 'object' || value === null)
-    return printable(JSON.stringify(value) ?? 'null');
-  const fields = Object.entries(value)
-    .filter(([, field]) => field !== undefined)
-    .map(([name, field]) => `${JSON.stringify(name)}:${jsonText(field)}`);
-  return `{${fields.join(',')}}`;
 }

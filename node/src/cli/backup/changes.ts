@@ -16,7 +16,8 @@ import { listChanges, type Change } from '../../recovery/index.ts';
 import { base64FromBytes, textFromUtf8 } from '../../base/index.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
-import { formatOf, jsonText, printRows, type Format } from '../../terminal/output.ts';
+import { formatOf, printRows, type Format } from '../../terminal/output.ts';
+import { jsonText } from '../../wire/json/go-json.ts';
 import { note } from '../../terminal/progress.ts';
 import {
   SELECTION_FLAGS,

@@ -17,10 +17,12 @@ import {
   type TxnResponse,
 } from '../../wire/gen/rpc.ts';
 import { PermissionType } from '../../wire/gen/auth.ts';
+import type { Printer } from './printer.ts';
 import { quoted } from './quoted.ts';
 import { leaseText } from './simple.ts';
 
-type Lines = readonly string[];
+/** A function prints lines of which there can be millions. */
+export type Lines = readonly (string | ((out: Printer) => void))[];
 
 function field(name: string, value: bigint | number | string | boolean): string {
   return `"${name}" : ${value}`;
@@ -52,36 +54,57 @@ export function headerFields(header: ResponseHeader | undefined, hex: boolean): 
   ];
 }
 
-function keyValueFields(kv: KeyValue, hex: boolean, prefix = ''): Lines {
-  return [
-    field(`${prefix}Key`, quoted(kv.key)),
-    field(`${prefix}CreateRevision`, kv.createRevision),
-    field(`${prefix}ModRevision`, kv.modRevision),
-    field(`${prefix}Version`, kv.version),
-    field(`${prefix}Value`, quoted(kv.value)),
-    leaseField(`${prefix}Lease`, kv.lease, hex),
-  ];
+function printKeyValue(out: Printer, kv: KeyValue, hex: boolean, prefix: '' | 'Prev'): void {
+  const labels = LABELS[prefix];
+  out.ascii(labels.key);
+  out.quoted(kv.key);
+  out.ascii(labels.createRevision);
+  out.ascii(String(kv.createRevision));
+  out.ascii(labels.modRevision);
+  out.ascii(String(kv.modRevision));
+  out.ascii(labels.version);
+  out.ascii(String(kv.version));
+  out.ascii(labels.value);
+  out.quoted(kv.value);
+  out.ascii(labels.lease);
+  out.ascii(hex ? leaseText(kv.lease) : String(kv.lease));
+  out.ascii('\n');
+}
+
+const labelsOf = (prefix: string) => ({
+  key: field(`${prefix}Key`, ''),
+  createRevision: `\n${field(`${prefix}CreateRevision`, '')}`,
+  modRevision: `\n${field(`${prefix}ModRevision`, '')}`,
+  version: `\n${field(`${prefix}Version`, '')}`,
+  value: `\n${field(`${prefix}Value`, '')}`,
+  lease: `\n${field(`${prefix}Lease`, '')}`,
+});
+const LABELS = { '': labelsOf(''), Prev: labelsOf('Prev') };
+
+function keyValueFields(kvs: readonly KeyValue[], hex: boolean, prefix: '' | 'Prev' = '') {
+  return (out: Printer): void => {
+    for (const kv of kvs) printKeyValue(out, kv, hex, prefix);
+  };
 }
 
 export function rangeFields({ header, kvs, more, count }: RangeResponse, hex: boolean): Lines {
   return [
     ...headerFields(header, hex),
-    ...kvs.flatMap((kv) => keyValueFields(kv, hex)),
+    keyValueFields(kvs, hex),
     field('More', more),
     field('Count', count),
   ];
 }
 
 export function putFields({ header, prevKv }: PutResponse, hex: boolean): Lines {
-  const before = prevKv === undefined ? [] : keyValueFields(prevKv, hex, 'Prev');
-  return [...headerFields(header, hex), ...before];
+  return [...headerFields(header, hex), keyValueFields(prevKv ? [prevKv] : [], hex, 'Prev')];
 }
 
 export function deleteFields(response: DeleteRangeResponse, hex: boolean): Lines {
   return [
     ...headerFields(response.header, hex),
     field('Deleted', response.deleted),
-    ...response.prevKvs.flatMap((kv) => keyValueFields(kv, hex, 'Prev')),
+    keyValueFields(response.prevKvs, hex, 'Prev'),
   ];
 }
 
@@ -98,14 +121,14 @@ export function txnFields({ header, succeeded, responses }: TxnResponse, hex: bo
 }
 
 export function watchFields(header: ResponseHeader, events: readonly Event[], hex: boolean): Lines {
-  return [
-    ...headerFields(header, hex),
-    ...events.flatMap(({ type, kv, prevKv }) => [
-      field('Type', type === 0 ? 'PUT' : 'DELETE'),
-      ...(prevKv === undefined ? [] : keyValueFields(prevKv, hex, 'Prev')),
-      ...(kv === undefined ? [] : keyValueFields(kv, hex)),
-    ]),
-  ];
+  const printEvents = (out: Printer): void => {
+    for (const { type, kv, prevKv } of events) {
+      out.ascii(`${field('Type', type === 0 ? 'PUT' : 'DELETE')}\n`);
+      if (prevKv !== undefined) printKeyValue(out, prevKv, hex, 'Prev');
+      if (kv !== undefined) printKeyValue(out, kv, hex, '');
+    }
+  };
+  return [...headerFields(header, hex), printEvents];
 }
 
 export function timeToLiveFields(response: LeaseTimeToLiveResponse, hex: boolean): Lines {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { AlarmResponse, AlarmType } from '../../wire/gen/rpc.ts';
-import { jsonText } from '../../terminal/output.ts';
+import { jsonText } from '../../wire/json/go-json.ts';
 import { messageJson } from './message-json.ts';
 
 test('alarms are numbers in JSON, as in protobuf', () => {

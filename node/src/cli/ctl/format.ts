@@ -3,10 +3,13 @@ import { encode, type Codec } from '../../wire/index.ts';
 import type { Command } from '../../terminal/commands.ts';
 import { UnsupportedError } from '../../terminal/errors.ts';
 import { boolFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
-import { WRITE_OUT, jsonText, type Rows } from '../../terminal/output.ts';
+import { WRITE_OUT, type Rows } from '../../terminal/output.ts';
 import { drawTable } from '../../terminal/table.ts';
 import { bytesFromEscaped } from '../../base/escaped-bytes.ts';
+import { writeGoJson } from '../../wire/json/go-json.ts';
+import type { Lines } from './fields.ts';
 import { messageJson } from './message-json.ts';
+import { Printer } from './printer.ts';
 
 const FORMATS = ['simple', 'json', 'fields', 'protobuf', 'table'] as const;
 type Format = (typeof FORMATS)[number];
@@ -59,19 +62,26 @@ export interface Views<Message> {
   readonly message?: readonly [Codec<Message>, Message];
   json?(): unknown;
   /** Lines of `"Name" : value`. */
-  fields?(hex: boolean): readonly string[];
+  fields?(hex: boolean): Lines;
   readonly table?: Omit<Rows, 'json'>;
-  simple(): void;
+  /** Prints either to `out` or with `print`. */
+  simple(out: Printer, hex: boolean): void;
 }
+
+const printer = new Printer();
 
 export function printResponse<Message>(flags: Flags, views: Views<Message>): void {
   const { message, json, fields, table } = views;
   const format = formatOf(flags);
-  if (format === 'json') print(`${jsonText(json ? json() : message && messageJson(...message))}\n`);
-  else if (format === 'protobuf' && message) print(encode(...message));
-  else if (format === 'fields' && fields) printLines(fields(flags.bool('hex')));
+  const hex = flags.bool('hex');
+  if (format === 'json') {
+    writeGoJson(printer, json ? json() : message && messageJson(...message));
+    printer.ascii('\n');
+  } else if (format === 'protobuf' && message) print(encode(...message));
+  else if (format === 'fields' && fields) printLines(fields(hex));
   else if (format === 'table' && table) print(drawTable(table.headers, table.rows));
-  else views.simple();
+  else views.simple(printer, hex);
+  printer.flush();
 }
 
 export function print(text: string | Uint8Array): void {
@@ -80,6 +90,10 @@ export function print(text: string | Uint8Array): void {
   );
 }
 
-export function printLines(lines: readonly string[]): void {
-  print(lines.map((line) => `${line}\n`).join(''));
+export function printLines(lines: Lines): void {
+  for (const line of lines) {
+    if (typeof line === 'string') printer.raw(bytesFromEscaped(`${line}\n`));
+    else line(printer);
+  }
+  printer.flush();
 }

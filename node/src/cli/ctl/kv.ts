@@ -92,7 +92,7 @@ export function showRange(flags: Flags, response: RangeResponse, valueOnly = fal
   printResponse(flags, {
     message: [RangeResponse, response],
     fields: (hex) => rangeFields(response, hex),
-    simple: () => printRange(flags, response, valueOnly),
+    simple: (out, hex) => printRange(out, response, hex, valueOnly),
   });
 }
 
@@ -124,7 +124,7 @@ async function put(args: readonly string[], flags: Flags): Promise<void> {
   printResponse(flags, {
     message: [KVService.put.response, response],
     fields: (hex) => putFields(response, hex),
-    simple: () => printPut(flags, response),
+    simple: (out, hex) => printPut(out, response, hex),
   });
 }
 
@@ -134,7 +134,7 @@ async function del(args: readonly string[], flags: Flags): Promise<void> {
   printResponse(flags, {
     message: [KVService.deleteRange.response, response],
     fields: (hex) => deleteFields(response, hex),
-    simple: () => printDelete(flags, response),
+    simple: (out, hex) => printDelete(out, response, hex),
   });
 }
 

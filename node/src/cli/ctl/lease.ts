@@ -10,7 +10,7 @@ import { exactly, type Command } from '../../terminal/commands.ts';
 import { EXIT_BAD_CONNECTION, ExitError, UsageError } from '../../terminal/errors.ts';
 import { boolFlag, type Flags } from '../../terminal/flags.ts';
 import { escapedFromBytes } from '../../base/escaped-bytes.ts';
-import { headerFields, leaseField, timeToLiveFields } from './fields.ts';
+import { headerFields, leaseField, timeToLiveFields, type Lines } from './fields.ts';
 import { formatOf, inFormats, print, printLines, printResponse } from './format.ts';
 import { leaseIdOf } from './ids.ts';
 import { stopRequest } from './interruption.ts';
@@ -81,7 +81,7 @@ async function grant(args: readonly string[], flags: Flags): Promise<void> {
   });
 }
 
-function renewalFields({ header, id, ttl }: LeaseKeepAliveResponse, hex: boolean): string[] {
+function renewalFields({ header, id, ttl }: LeaseKeepAliveResponse, hex: boolean): Lines {
   return [...headerFields(header, hex), leaseField('ID', id, hex), `"TTL" : ${ttl}`];
 }
 

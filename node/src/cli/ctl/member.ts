@@ -152,8 +152,8 @@ function views<Response extends Membership>(
 const IDS: readonly string[] = ['cluster_id', 'member_id', 'ID'];
 
 function withHexIds(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withHexIds);
   if (typeof value !== 'object' || value === null) return value;
+  if (Symbol.iterator in value) return Array.from(value as Iterable<unknown>, withHexIds);
   const fields = Object.entries(value).map(([name, field]) => [
     name,
     IDS.includes(name) && typeof field === 'bigint' ? formatId(field) : withHexIds(field),

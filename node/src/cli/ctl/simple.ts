@@ -1,5 +1,4 @@
 // -w simple: etcdctl's default format, with keys and values on separate lines.
-import type { Flags } from '../../terminal/flags.ts';
 import type { KeyValue } from '../../wire/gen/kv.ts';
 import type {
   DeleteRangeResponse,
@@ -7,44 +6,56 @@ import type {
   RangeResponse,
   TxnResponse,
 } from '../../wire/gen/rpc.ts';
-import { print } from './format.ts';
+import type { Printer } from './printer.ts';
 
 export function printKeyValue(
-  flags: Flags,
+  out: Printer,
   kv: Pick<KeyValue, 'key' | 'value'>,
+  hex: boolean,
+): void {
+  printLine(out, kv.key, hex);
+  printLine(out, kv.value, hex);
+}
+
+function printLine(out: Printer, bytes: Uint8Array, hex: boolean): void {
+  if (hex) out.hex(bytes);
+  else out.raw(bytes);
+  out.ascii('\n');
+}
+
+export function printRange(
+  out: Printer,
+  { kvs }: RangeResponse,
+  hex: boolean,
   valueOnly = false,
 ): void {
-  const parts = valueOnly ? [kv.value] : [kv.key, kv.value];
-  const hex = flags.bool('hex');
-  for (const part of parts) print(Buffer.concat([hex ? hexOf(part) : part, Uint8Array.of(10)]));
+  for (const kv of kvs) {
+    if (valueOnly) printLine(out, kv.value, hex);
+    else printKeyValue(out, kv, hex);
+  }
 }
 
-/** For example `\x61\x62`. */
-function hexOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(Buffer.from(bytes).toString('hex').replace(/../g, '\\x$&'));
+export function printPut(out: Printer, { prevKv }: PutResponse, hex: boolean): void {
+  out.ascii('OK\n');
+  if (prevKv !== undefined) printKeyValue(out, prevKv, hex);
 }
 
-export function printRange(flags: Flags, { kvs }: RangeResponse, valueOnly = false): void {
-  for (const kv of kvs) printKeyValue(flags, kv, valueOnly);
+export function printDelete(
+  out: Printer,
+  { deleted, prevKvs }: DeleteRangeResponse,
+  hex: boolean,
+): void {
+  out.ascii(`${deleted}\n`);
+  for (const kv of prevKvs) printKeyValue(out, kv, hex);
 }
 
-export function printPut(flags: Flags, { prevKv }: PutResponse): void {
-  print('OK\n');
-  if (prevKv !== undefined) printKeyValue(flags, prevKv);
-}
-
-export function printDelete(flags: Flags, { deleted, prevKvs }: DeleteRangeResponse): void {
-  print(`${deleted}\n`);
-  for (const kv of prevKvs) printKeyValue(flags, kv);
-}
-
-export function printTxn(flags: Flags, { succeeded, responses }: TxnResponse): void {
-  print(succeeded ? 'SUCCESS\n' : 'FAILURE\n');
+export function printTxn(out: Printer, { succeeded, responses }: TxnResponse, hex: boolean): void {
+  out.ascii(succeeded ? 'SUCCESS\n' : 'FAILURE\n');
   for (const { responseRange, responsePut, responseDeleteRange } of responses) {
-    print('\n');
-    if (responseRange) printRange(flags, responseRange);
-    if (responsePut) printPut(flags, responsePut);
-    if (responseDeleteRange) printDelete(flags, responseDeleteRange);
+    out.ascii('\n');
+    if (responseRange) printRange(out, responseRange, hex);
+    if (responsePut) printPut(out, responsePut, hex);
+    if (responseDeleteRange) printDelete(out, responseDeleteRange, hex);
   }
 }
 

@@ -38,7 +38,7 @@ async function txn(_: readonly string[], flags: Flags): Promise<void> {
   printResponse(flags, {
     message: [TxnResponse, response],
     fields: (hex) => txnFields(response, hex),
-    simple: () => printTxn(flags, response),
+    simple: (out, hex) => printTxn(out, response, hex),
   });
 }
 

@@ -6,6 +6,7 @@ import type { Flags } from '../../terminal/flags.ts';
 import { watchFields } from './fields.ts';
 import { formatOf, printResponse, print } from './format.ts';
 import { headerJson, messageJson } from './message-json.ts';
+import type { Printer } from './printer.ts';
 import { printKeyValue } from './simple.ts';
 
 export function showEvents(flags: Flags, { header, events: changes }: Response): void {
@@ -30,12 +31,12 @@ export function showEvents(flags: Flags, { header, events: changes }: Response):
       CancelReason: '',
     }),
     fields: (hex) => watchFields(header, events, hex),
-    simple: () => events.forEach((event) => printEvent(flags, event)),
+    simple: (out, hex) => events.forEach((event) => printEvent(out, event, hex)),
   });
 }
 
-function printEvent(flags: Flags, { type, kv, prevKv }: Event): void {
-  print(type === EventType.PUT ? 'PUT\n' : 'DELETE\n');
-  if (prevKv !== undefined) printKeyValue(flags, prevKv);
-  if (kv !== undefined) printKeyValue(flags, kv);
+function printEvent(out: Printer, { type, kv, prevKv }: Event, hex: boolean): void {
+  out.ascii(type === EventType.PUT ? 'PUT\n' : 'DELETE\n');
+  if (prevKv !== undefined) printKeyValue(out, prevKv, hex);
+  if (kv !== undefined) printKeyValue(out, kv, hex);
 }

@@ -12,7 +12,7 @@ import { nodeDefaults, ownMember } from './defaults.ts';
 import { accessOf } from '../backup/cluster.ts';
 import { CLUSTER_FLAGS } from '../backup/flags.ts';
 import { boolFlag, type Flags } from '../../terminal/flags.ts';
-import { jsonText } from '../../terminal/output.ts';
+import { jsonText } from '../../wire/json/go-json.ts';
 import { soleCommand } from '../../terminal/program.ts';
 import { drawTable } from '../../terminal/table.ts';
 

@@ -31,23 +31,23 @@ export class JsonWriter {
   }
 
   ascii(text: string): void {
-    const start = this.length;
     const buffer = this.extend(text.length);
     if (buffer === undefined) return;
+    const start = this.length - text.length;
     for (let i = 0; i < text.length; i++) buffer[start + i] = text.charCodeAt(i);
   }
 
   /** Appends bytes that are JSON already. */
   raw(bytes: Uint8Array): void {
-    const start = this.length;
-    this.extend(bytes.length)?.set(bytes, start);
+    this.extend(bytes.length)?.set(bytes, this.length - bytes.length);
   }
 
   /** Appends base64 without quotes. Pieces of one value must have a multiple of three bytes. */
   base64(source: Uint8Array, start: number, end: number): void {
-    let at = this.length;
-    const buffer = this.extend(4 * Math.ceil((end - start) / 3));
+    const digits = 4 * Math.ceil((end - start) / 3);
+    const buffer = this.extend(digits);
     if (buffer === undefined) return;
+    let at = this.length - digits;
     let from = start;
     while (end - from >= MIN_BLOCK_BYTES) {
       const block = source.subarray(from, Math.min(end, from + MAX_BLOCK_BYTES));
@@ -64,7 +64,7 @@ export class JsonWriter {
   }
 
   /** Counts `bytes` more, and returns a buffer that has space for them. */
-  private extend(bytes: number): Uint8Array | undefined {
+  protected extend(bytes: number): Uint8Array | undefined {
     this.length += bytes;
     const { buffer } = this;
     if (buffer === undefined || this.length <= buffer.length) return buffer;
