@@ -1,6 +1,15 @@
 // Other tests run the sources. These check that the bundle's lazily loaded files exist and load.
-import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  globSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -121,6 +130,51 @@ test('ctl runs from a single file that contains none of the packages of a member
   );
   const { stdout } = await run(process.execPath, [join(directory, PROGRAM), 'ctl', 'version']);
   expect(stdout).toContain('API version');
+});
+
+test('ctl saves its compiled code after a run that connects, and replaces a damaged cache', async () => {
+  const cache = join(directory, 'compiled');
+  const ctl = (...args: string[]) =>
+    run(process.execPath, [join(directory, PROGRAM), 'ctl', ...args], {
+      env: { NODE_COMPILE_CACHE: cache },
+    });
+  const saved = () => globSync(`${cache}/*/ctl-*`);
+  const url = `unix://${directory}/client.sock`;
+  const member = spawn(
+    process.execPath,
+    [
+      ...[join(directory, PROGRAM), `--data-dir=${directory}/data`],
+      ...[`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`],
+      `--listen-peer-urls=unix://${directory}/peer.sock`,
+    ],
+    { stdio: 'ignore' },
+  );
+  const exited = once(member, 'exit');
+  try {
+    const get = () => ctl(`--endpoints=${url}`, '--command-timeout=60s', 'get', 'k');
+    await ctl('version');
+    expect(saved()).toEqual([]);
+    await get();
+    const [path = ''] = saved();
+    const { ino } = statSync(path);
+    await get();
+    expect(statSync(path).ino).toBe(ino);
+    truncateSync(path, 1000);
+    await get();
+    expect(statSync(path).size).toBeGreaterThan(1000);
+  } finally {
+    member.kill('SIGKILL');
+    await exited;
+  }
+});
+
+test('util loads neither zod nor grpc-js to start', () => {
+  const UTIL = /^\/\/ node\/src\/cli\/util(\/snapshot-status|\/hash-kv)?\.ts$/m;
+  const entries = [...texts.keys()].filter((name) => UTIL.test(texts.get(name)!));
+  expect(entries).toHaveLength(3);
+  const loaded = entries.flatMap((name) => [...withImports(name)]);
+  const PACKAGE = /^\/\/ node_modules\/(zod|@grpc)\//m;
+  expect(loaded.flatMap((name) => PACKAGE.exec(texts.get(name)!)?.[1] ?? [])).toEqual([]);
 });
 
 test('scripts are ASCII, and match the same text as their sources', async () => {

@@ -14,6 +14,7 @@ import {
 } from 'esbuild';
 import {
   BITNAMI_ENTRY,
+  CACHED_CTL,
   COMMAND_LINE,
   CONSOLE_PAGE,
   CTL_COMMAND,
@@ -116,11 +117,7 @@ export async function bundle(target: keyof typeof TARGETS = 'image'): Promise<Bu
       ...OPTIONS,
       entryPoints: { binnacle: entry },
       banner: { js: [...interpreter, REQUIRE].join('\n') },
-      plugins: [
-        ...plugins,
-        lazyCommonJs,
-        redirect(CTL_COMMAND, { path: `./${CTL_PROGRAM}`, external: true }),
-      ],
+      plugins: [...plugins, lazyCommonJs, redirect(CTL_COMMAND, { path: CACHED_CTL })],
     }),
     build({
       ...OPTIONS,
