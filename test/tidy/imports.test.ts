@@ -60,6 +60,7 @@ const MODULES: Record<string, readonly string[]> = {
   recovery: [
     ...DATA,
     ...['peer', 'platform', 'client', 'cluster-access', 'kubernetes', 'server', 'pod', 'backup'],
+    'server-flags',
   ],
   reconcile: [
     'base',
@@ -261,6 +262,7 @@ const TEST_HELPERS = /^(node\/src\/platform\/testing|test\/support)\//;
 
 /** Entry points, which no file imports statically. */
 const ENTRIES = new Map([
+  ['images/cached-ctl.ts', 'images/bundle.ts, by path'],
   ['images/binnacle/local-commands.ts', 'images/bundle.ts, by path'],
   ['node/proto/generate.ts', 'npm run generate'],
   ['node/reference/generate.ts', 'npm run generate'],

@@ -1,6 +1,6 @@
-// `binnacle util`: inspects and modifies the files of a stopped member, like etcdutl.
+// `binnacle util`: inspects and modifies the files of a stopped member, like etcdutl. Each command
+// loads its own code, because all of it takes longer to load than most commands take to run.
 import { sizeText } from '../base/index.ts';
-import { Backend } from '../storage/index.ts';
 import { exactly, type Command, type Program } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, durationFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
@@ -9,16 +9,12 @@ import { withProgress } from '../terminal/progress.ts';
 import { WRITE_OUT_ALL, formatOf, printLines } from './ctl/format.ts';
 import { versionCommand } from './ctl/version.ts';
 import { nextText } from './util/after-restore.ts';
-import { check } from './util/check.ts';
-import { hashKvOfFile } from './util/hash-kv.ts';
 import { REBUILD } from './util/rebuild.ts';
-import { restoreSnapshot, type RestoreOptions } from '../recovery/offline/restore-snapshot.ts';
+import type { RestoreOptions } from '../recovery/offline/restore-snapshot.ts';
 import { SALVAGE } from './util/salvage.ts';
-import { snapshotStatus } from './util/snapshot-status.ts';
 import { TRANSFER } from './util/transfer.ts';
-import { walLines } from './util/wal-dump.ts';
-import { pathsOf, requireFile, tool } from '../recovery/offline/world.ts';
-import { whileLocked } from '../server/index.ts';
+
+const tool = async () => (await import('../recovery/offline/world.ts')).tool();
 
 const DEFAULT_PEER_URL = 'http://localhost:2380';
 const WAL_DIR = textFlag(
@@ -114,7 +110,8 @@ const COMMANDS: readonly Command[] = [
     flags: [WAL_DIR],
     run: async (args, flags) => {
       const [dataDir = ''] = exactly(args, 'wal dump', '<data-dir>');
-      for await (const line of walLines(tool(), dataDir, flags.text('wal-dir')))
+      const { walLines } = await import('./util/wal-dump.ts');
+      for await (const line of walLines(await tool(), dataDir, flags.text('wal-dir')))
         process.stdout.write(line);
     },
   },
@@ -136,7 +133,8 @@ export const UTIL: Program = {
 };
 
 async function runCheck(path: string, walDir: string): Promise<void> {
-  const { checked, problems } = await check(tool(), path, walDir);
+  const { check } = await import('./util/check.ts');
+  const { checked, problems } = await check(await tool(), path, walDir);
   for (const problem of problems) process.stdout.write(`${problem}\n`);
   if (problems.length === 1) throw new Error(`${path}: 1 problem found`);
   if (problems.length > 1) throw new Error(`${path}: ${problems.length} problems found`);
@@ -144,7 +142,8 @@ async function runCheck(path: string, walDir: string): Promise<void> {
 }
 
 async function runStatus(path: string, flags: Flags): Promise<void> {
-  const status = await snapshotStatus(tool(), path);
+  const { snapshotStatus } = await import('./util/snapshot-status.ts');
+  const status = await snapshotStatus(await tool(), path);
   const { hash, revision, totalKey, totalSize, version } = status;
   printFields(flags, {
     headers: ['hash', 'revision', 'total keys', 'total size', 'version'],
@@ -163,8 +162,9 @@ function printFields(
 }
 
 async function runHashKv(path: string, flags: Flags): Promise<void> {
+  const { hashKvOfFile } = await import('./util/hash-kv.ts');
   const { hash, hashRevision, compactRevision } = await hashKvOfFile(
-    tool(),
+    await tool(),
     path,
     flags.number('rev'),
   );
@@ -193,22 +193,13 @@ async function runRestore(snapshot: string, flags: Flags): Promise<void> {
     bumpRevision,
     progress: withProgress,
   };
-  await restoreSnapshot(tool(), options);
+  const { restoreSnapshot } = await import('../recovery/offline/restore-snapshot.ts');
+  await restoreSnapshot(await tool(), options);
   // Like etcdutl, print nothing to standard output.
   process.stderr.write(nextText(options));
 }
 
 async function runDefragment(dataDir: string): Promise<void> {
   if (dataDir === '') throw new UsageError('required flag(s) "data-dir" not set');
-  const utility = tool();
-  const paths = pathsOf(dataDir);
-  await requireFile(utility, paths.database);
-  await whileLocked(utility, paths, async () => {
-    const backend = await Backend.open(utility.world, paths.database, { logger: utility.logger });
-    try {
-      await backend.defragment(true);
-    } finally {
-      await backend.close();
-    }
-  });
+  await (await import('./util/defragment.ts')).defragment(await tool(), dataDir);
 }

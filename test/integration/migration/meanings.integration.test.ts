@@ -3,6 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, normalize } from 'node:path';
+import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { buildConfig } from '../../../node/src/server-flags/build-config.ts';
@@ -10,7 +11,6 @@ import { collectFlags } from '../../../node/src/server-flags/collect-flags.ts';
 import type { ServerConfig } from '../../../node/src/server-flags/config.ts';
 import { durationMs } from '../../../node/src/server-flags/duration.ts';
 import { FLAG_BY_NAME, environmentName } from '../../../node/src/server-flags/flag-specs.ts';
-import { SimRandom } from '../../simulation/world/random.ts';
 import { spellingsOf } from './flag-spellings.ts';
 import { ETCD, NOT_BUILT } from './mixed-cluster.ts';
 import { logOfStart } from './start-etcd.ts';
@@ -24,7 +24,7 @@ const PATHS = [...TEXTS, './d/', 'd//e', 'd/../e', '~d'];
 /** Forms that YAML has, in addition to those of flags. */
 const IN_YAML = { bool: ['on', 'No', 'y'], number: ['1e2', '100.0', '0o144'], duration: ['3e9'] };
 
-type Logged = Record<string, any>;
+type Logged = ReturnType<typeof JSON.parse>;
 const ms = (text: string) => durationMs(text)!;
 const safe = (value: number) => Math.min(value, Number.MAX_SAFE_INTEGER);
 const urls = (all: readonly string[]) => all.toSorted();
@@ -106,15 +106,18 @@ const SETTINGS: Record<
 const SOURCES = ['flag', 'variable', 'YAML', 'quoted YAML'] as const;
 
 async function caseOf(seed: number) {
-  const random = new SimRandom(seed);
-  const name = random.pick(Object.keys(SETTINGS));
-  const source = random.pick(SOURCES);
+  const draws = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 3 });
+  const pick = <T>(choices: readonly T[]): T => choices[draws.pop()! % choices.length]!;
+  const name = pick(Object.keys(SETTINGS));
+  const source = pick(SOURCES);
   const { kind } = FLAG_BY_NAME.get(name)!;
   const inYaml = source === 'YAML' ? ((IN_YAML as Logged)[kind] ?? []) : [];
   const [client, peer, other] = await freePorts(3);
-  const value = random
-    .pick<string>([...spellingsOf(name, kind), ...SETTINGS[name]![0], ...inYaml])
-    .replaceAll('PORT', String(other));
+  const value = pick<string>([
+    ...spellingsOf(name, kind),
+    ...SETTINGS[name]![0],
+    ...inYaml,
+  ]).replaceAll('PORT', String(other));
   const base: Logged = {
     name: 'a',
     'unsafe-no-fsync': true,

@@ -27,7 +27,7 @@ export async function hashKvOfFile(tool: Tool, path: string, revision: number): 
 }
 
 async function hashOf(tool: Tool, path: string, revision: number): Promise<FileHash> {
-  const file = await ReadOnlyBackend.open(tool.world, path);
+  const file = await ReadOnlyBackend.peek(tool.world, path);
   try {
     const { clock } = tool.world;
     const store = await openStore(file, clock);
@@ -59,29 +59,20 @@ function openStore(file: ReadOnlyBackend, clock: Clock): Promise<MvccStore> {
 }
 
 function readOnlyBucket(file: ReadOnlyBackend, name: string): Bucket {
-  const visitInPlace = (
-    from: Uint8Array,
-    to: Uint8Array | undefined,
-    visit: (bytes: Uint8Array, start: number, valueStart: number, end: number) => boolean | void,
-  ): void =>
-    file.forEach(name, from, to, (key, value) => {
-      const pair = concatBytes([key, value]);
-      return visit(pair, 0, key.length, pair.length);
-    });
   return {
     put: () => {},
     append: () => {},
     delete: () => {},
     prune: (from, to, judge) => {
       // Nothing is deleted from a read-only file, but the judge must still see every entry.
-      visitInPlace(from, to, (bytes, start, valueStart, end) => {
-        judge.keeps(bytes, start, valueStart, end);
+      file.forEach(name, from, to, (key, value) => {
+        judge.keeps(concatBytes([key, value]), 0, key.length, key.length + value.length);
       });
       return { next: undefined, changedBytes: 0 };
     },
     get: (key) => file.get(name, key),
     finder: () => finderOf((key) => file.get(name, key)),
-    forEachInPlace: (from, visit) => visitInPlace(from, undefined, visit),
+    forEachInPlace: (from, visit) => file.forEachInPlace(name, from, visit),
     forEach: (from, to, visit) => file.forEach(name, from, to, visit),
   };
 }

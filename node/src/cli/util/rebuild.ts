@@ -1,9 +1,7 @@
 // `binnacle util rebuild`: makes a member copy another's database at its next start.
-import { Quarantine } from '../../server/index.ts';
 import { exactly, type Command } from '../../terminal/commands.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { textFlag } from '../../terminal/flags.ts';
-import { pathsOf, requireMember, tool } from '../../recovery/offline/world.ts';
 
 export const REBUILD: Command = {
   name: 'rebuild',
@@ -15,6 +13,8 @@ export const REBUILD: Command = {
     const [dataDir = ''] = exactly(args, 'rebuild', '<data-dir>');
     const from = flags.text('from');
     if (from === '') throw new UsageError('required flag(s) "from" not set');
+    const { pathsOf, requireMember, tool } = await import('../../recovery/offline/world.ts');
+    const { Quarantine } = await import('../../server/index.ts');
     const utility = tool();
     await requireMember(utility, pathsOf(dataDir));
     await new Quarantine(utility.world, { dataDir, walDir: '' }).request(from);

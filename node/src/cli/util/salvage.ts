@@ -2,12 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { printable } from '../../base/index.ts';
-import { appendDigest } from '../../recovery/offline/snapshot-file.ts';
-import { salvage, type Salvage } from '../../recovery/salvage/salvage.ts';
+import type { Salvage } from '../../recovery/salvage/salvage.ts';
 import type { Command } from '../../terminal/commands.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { textFlag } from '../../terminal/flags.ts';
-import { pathsOf, requireMember, requireFile, tool } from '../../recovery/offline/world.ts';
 
 export const SALVAGE: Command = {
   name: 'salvage',
@@ -26,6 +24,10 @@ export const SALVAGE: Command = {
     const output = flags.text('output');
     if (dataDirs.length === 0) throw new UsageError('salvage needs at least one data directory');
     if (output === '') throw new UsageError('required flag(s) "output" not set');
+    const { pathsOf, requireMember, requireFile, tool } =
+      await import('../../recovery/offline/world.ts');
+    const { appendDigest } = await import('../../recovery/offline/snapshot-file.ts');
+    const { salvage } = await import('../../recovery/salvage/salvage.ts');
     const utility = tool();
     const members = dataDirs.map((dataDir, i) =>
       pathsOf(dataDir, i === 0 ? flags.text('wal-dir') : ''),

@@ -1,16 +1,16 @@
 // Summarizes a snapshot file or a member's database.
 import {
+  Crc32cStream,
   EMPTY_BYTES,
   LargeSet,
   bytesFromLatin1,
-  crc32c,
-  latin1FromBytes,
+  latin1FromRange,
   textFromUtf8,
   utf8FromText,
 } from '../../base/index.ts';
 import { ReadOnlyBackend, checkFile } from '../../storage/index.ts';
-import { decode } from '../../wire/index.ts';
-import { KeyValue } from '../../wire/gen/kv.ts';
+import { IndexedFields } from '../../storage/mvcc/encoded.ts';
+import { mainAt } from '../../storage/mvcc/revision.ts';
 import { withDecompressed } from '../../recovery/offline/compressed-snapshot.ts';
 import { requireFile, type Tool } from '../../recovery/offline/world.ts';
 
@@ -43,7 +43,7 @@ async function statusOf(tool: Tool, path: string): Promise<SnapshotStatus> {
       `snapshot file integrity check failed. ${problems.length} errors found.\n${problems.join('\n')}`,
     );
   }
-  const backend = await ReadOnlyBackend.open(tool.world, path);
+  const backend = await ReadOnlyBackend.peek(tool.world, path);
   try {
     const version = backend.get('meta', utf8FromText('storageVersion'));
     return {
@@ -60,22 +60,25 @@ async function contentOf(
   { world }: Tool,
   backend: ReadOnlyBackend,
 ): Promise<Pick<SnapshotStatus, 'hash' | 'revision' | 'totalKey'>> {
-  let hash = 0;
-  let revision = 0;
+  const crc = new Crc32cStream();
+  const fields = new IndexedFields();
   const keys = new LargeSet<string>();
+  let revision = 0;
   for (const name of backend.bucketNames()) {
-    hash = crc32c(hash, bytesFromLatin1(name));
-    backend.forEach(name, EMPTY_BYTES, undefined, (key, value) => {
-      hash = crc32c(crc32c(hash, key), value);
-      if (name !== KEY_BUCKET) return;
-      if (key.length < REVISION_BYTES)
+    crc.add(bytesFromLatin1(name));
+    backend.forEachInPlace(name, EMPTY_BYTES, (page, start, valueStart, end) => {
+      crc.add(page, start, end);
+      if (name !== KEY_BUCKET) return true;
+      if (valueStart - start < REVISION_BYTES)
         throw new Error(`bucket ${name} contains a key that is not a valid revision`);
-      revision = Number(new DataView(key.buffer, key.byteOffset, 8).getBigUint64(0));
-      const changed = latin1FromBytes(decode(KeyValue, value).key);
-      if (key.length === REVISION_BYTES) keys.add(changed);
+      revision = mainAt(page, start, valueStart);
+      fields.read(page, valueStart, end);
+      const changed = latin1FromRange(page, fields.keyStart, fields.keyEnd);
+      if (valueStart - start === REVISION_BYTES) keys.add(changed);
       else keys.delete(changed);
+      return true;
     });
     await world.clock.yieldNow();
   }
-  return { hash, revision, totalKey: keys.size };
+  return { hash: crc.value, revision, totalKey: keys.size };
 }

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
-import { withTemporaryDirectory } from '../../backup/index.ts';
+import { withTemporaryDirectory } from '../../backup/temporary-directory.ts';
 import { codeOf, messageOf } from '../../base/index.ts';
-import { withZipEntries, type ZipEntry } from './zip.ts';
+import type { ZipEntry } from './zip.ts';
 
 /** The offset and the bytes that identify each format. A database starts with zeros. */
 const SIGNATURES = {
@@ -83,6 +83,7 @@ export async function* requirePlain(content: AsyncIterable<Buffer>): AsyncGenera
 async function decompress(path: string, format: Format, copy: string): Promise<void> {
   const target = () => createWriteStream(copy, { mode: 0o600 });
   if (format === 'zip') {
+    const { withZipEntries } = await import('./zip.ts');
     await withZipEntries(path, async (entries) =>
       pipeline((await snapshotEntry(entries)).content(), target()),
     );

@@ -1,12 +1,9 @@
 // Creates a member's data directory for a new cluster from a snapshot file (etcd:
 // etcdutl/snapshot/v3_snapshot.go, Restore). Validation runs before any write, and a later failure
 // leaves no partial directory.
-import {
-  assertAdvertised,
-  plannedCluster,
-  writeRestoredMember,
-  type DataPaths,
-} from '../../server/index.ts';
+import type { DataPaths } from '../../server-flags/paths.ts';
+import { assertAdvertised, plannedCluster } from '../../server/data-dir/bootstrap-plan.ts';
+import { writeRestoredMember } from '../../server/restore/restored-member.ts';
 import { checkFile } from '../../storage/index.ts';
 import { withDecompressed } from './compressed-snapshot.ts';
 import { copyDatabase, readSnapshotFile, type Progress } from './snapshot-file.ts';

@@ -2,7 +2,7 @@
 import { join, resolve } from 'node:path';
 import type { Logger, World } from '../../base/index.ts';
 import { LockedError, MissingModuleError, createLogger, realWorld } from '../../platform/index.ts';
-import { dataPaths, type DataPaths } from '../../server/index.ts';
+import { dataPaths, type DataPaths } from '../../server-flags/paths.ts';
 
 export interface Tool {
   readonly world: World;

@@ -4,7 +4,7 @@ import type { RecordBucket } from './bucket.ts';
 import { Database } from './database.ts';
 import { PageSet } from './free-pages.ts';
 import { hashBuckets } from './hash.ts';
-import type { Visit } from './tree.ts';
+import type { Visit, VisitInPlace } from './tree.ts';
 
 const CACHE_BYTES = 16 * 1024 * 1024;
 
@@ -74,6 +74,11 @@ export class ReadOnlyBackend {
   /** Visits [from, to) of a bucket in ascending order until the visitor returns false. */
   forEach(bucket: string, from: Uint8Array, to: Uint8Array | undefined, visit: Visit): void {
     this.database.tree(bucket)?.forEach(from, to, visit);
+  }
+
+  /** See Bucket.forEachInPlace. */
+  forEachInPlace(bucket: string, from: Uint8Array, visit: VisitInPlace): void {
+    this.database.tree(bucket)?.forEachInPlace(from, visit);
   }
 
   /** See Backend.hash. */
