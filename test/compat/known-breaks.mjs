@@ -15,6 +15,9 @@ const KNOWN_BREAKS = {
     /^removed: --client-threads of /,
     // The manual never showed them.
     /^removed: client: (Session\.places|Transaction\.(run|readKeys|writtenKeys))\b/,
+    // Members no longer replace pods, and the reconciler tries a template in a pod of its own.
+    /Role binnacle(-role)?: pods no longer look for deployments binnacle-rollout$/,
+    /^new permission: (watch apps\/deployments binnacle-rollout|\w+ pods binnacle-trial)$/,
     // Reconciler replaces it.
     /^removed: \S+ CertificateAuthority(Args)?\b/,
   ],
