@@ -3,10 +3,8 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Client } from '../../node/src/client/index.ts';
 import { ClusterReads } from '../../node/src/console/cluster-reads.ts';
-import { importKeys, type ImportOptions } from '../../node/src/console/import.ts';
-import { itemsOf } from '../../node/src/console/import-file.ts';
+import { importKeys, type UploadOptions } from '../../node/src/console/import.ts';
 import type { ImportLine } from '../../node/src/console/messages.ts';
-import { RequestError } from '../../node/src/console/parameters.ts';
 import { exportEntries } from '../../node/src/console/selection.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 
@@ -50,7 +48,7 @@ async function* chunksOf(bytes: Buffer, size = 65_536): AsyncGenerator<Uint8Arra
 /** An import, unless `options` make it a preview. */
 async function run(
   file: string | Buffer,
-  options: Partial<ImportOptions> = {},
+  options: Partial<UploadOptions> = {},
 ): Promise<ImportLine | undefined> {
   const { revision } = await client.range('k/');
   const all = { file: chunksOf(Buffer.from(file)), revision, ...options };
@@ -95,18 +93,15 @@ test('any bytes survive export and import', { timeout: 120_000 }, async () => {
   await fc.assert(property, { numRuns: 50 });
 });
 
-test('any file is either read or rejected with its line', async () => {
-  const piece = fc.oneof(
-    bytes,
-    fc.constantFrom('{"key":"a","value":"b"}', '\n', 'null').map((text) => Buffer.from(text)),
-  );
-  const property = fc.asyncProperty(fc.array(piece), async (pieces) => {
-    await allOf(itemsOf(pieces)).catch((error: unknown) => {
-      expect(error).toBeInstanceOf(RequestError);
-      expect(String(error)).toMatch(/line \d+/i);
-    });
-  });
-  await fc.assert(property);
+test("the Base64 in etcdctl's lines is decoded", async () => {
+  await run('{"key":"ay9h","create_revision":2,"mod_revision":2,"version":1,"value":"aGVsbG8="}\n');
+  expect((await client.get('k/a'))?.text()).toBe('hello');
+});
+
+test('a file without values is rejected before the first batch is written', async () => {
+  const kvs = Array.from({ length: 120 }, (_, i) => ({ key: btoa(`k/${i}`), mod_revision: 2 }));
+  await expect(run(JSON.stringify({ kvs }))).rejects.toThrow('--keys-only');
+  expect(await stored()).toEqual([]);
 });
 
 test('an unescaped U+2028, as earlier versions exported it, does not end a line', async () => {

@@ -1,66 +1,35 @@
-// Imports an export file in two steps: a preview of the changes, then the changes.
-import { equalBytes } from '../base/bytes.ts';
-import { isEtcdError } from '../base/errors.ts';
-import { sizeText } from '../base/humanize.ts';
-import { compare, op, type Client, type KeyValue } from '../client/index.ts';
-import { itemsOf, type Chunks, type Item } from './import-file.ts';
-import { keyLabel, keyText } from './key-text.ts';
-import type { ImportLine, ImportedKey } from './messages.ts';
-import { RequestError } from './parameters.ts';
-import { isTooLarge } from './problems.ts';
+// The page uploads a file twice, for the preview and for the import, and it can change in between.
+import type { Client } from '../client/index.ts';
+import {
+  runImport,
+  type Chunks,
+  type ImportLine,
+  type ImportOptions,
+} from '../key-import/index.ts';
 
-/**
- * By default, etcd accepts 128 operations and 1.5 MiB per transaction. Batches are split where it
- * accepts less.
- */
-const BATCH_KEYS = 100;
-const BATCH_BYTES = 1_000_000;
-const DEFAULT_MAX_REQUEST_BYTES = 1.5 * 1024 * 1024;
 /**
  * A file up to this size is held in memory and checked again before the first write; a larger one
  * relies on its preview.
  */
 const RECHECKED_BYTES = 16 * 1024 * 1024;
-const MAX_NAMED = 200;
 
-export interface ImportOptions {
+export interface UploadOptions extends ImportOptions {
   readonly file: AsyncIterable<Uint8Array>;
-  /**
-   * The preview's revision; keys written since then are left unchanged. 0 runs the preview, which
-   * writes nothing.
-   */
-  readonly revision: number;
-  /** Import keys whose lease has expired as permanent keys, instead of skipping them. */
-  readonly keepsExpired?: boolean;
-  /**
-   * A read-only console must not send the trial transactions with which the preview tests sizes and
-   * permissions.
-   */
-  readonly isReadOnly?: boolean;
 }
 
-interface Change {
-  readonly item: Item;
-  readonly before: KeyValue | undefined;
-  readonly outcome: ImportedKey['outcome'] | 'same' | 'changed';
-}
-
-/**
- * Each line has the running totals.
- * @throws RequestError naming the line that cannot be imported
- */
+/** @throws ImportError */
 export async function* importKeys(
   client: Client,
-  options: ImportOptions,
+  options: UploadOptions,
   signal: AbortSignal,
 ): AsyncGenerator<ImportLine, void, void> {
-  if (options.revision === 0) return yield* new Import(client, options, signal).run(options.file);
+  if (options.revision === 0) return yield* runImport(client, options.file, options, signal);
   const { whole, chunks } = await readAhead(options.file);
   if (whole !== undefined) {
-    const preview = new Import(client, { ...options, revision: 0 }, signal).run(whole);
+    const preview = runImport(client, whole, { ...options, revision: 0 }, signal);
     while ((await preview.next()).done !== true);
   }
-  yield* new Import(client, options, signal).run(chunks);
+  yield* runImport(client, chunks, options, signal);
 }
 
 async function readAhead(
@@ -79,179 +48,4 @@ async function readAhead(
     yield* { [Symbol.asyncIterator]: () => source };
   }
   return { chunks: all() };
-}
-
-class Import {
-  readonly #client: Client;
-  readonly #options: ImportOptions;
-  readonly #call: { readonly signal: AbortSignal };
-  readonly #totals = { added: 0, replaced: 0, same: 0, leased: 0, expired: 0 };
-  /** Keeps a key that appears twice in the file from looking like another client's change. */
-  readonly #ownRevisions = new Set<number>();
-  #revision: number;
-  #named = 0;
-  #largest: Item | undefined;
-
-  constructor(client: Client, options: ImportOptions, signal: AbortSignal) {
-    this.#client = client;
-    this.#options = options;
-    this.#call = { signal };
-    this.#revision = options.revision;
-  }
-
-  async *run(file: Chunks): AsyncGenerator<ImportLine, void, void> {
-    for await (const items of batches(file)) yield* this.#batch(items);
-    if (this.#largest !== undefined) await this.#checkSize(this.#largest);
-  }
-
-  async *#batch(items: readonly Item[], attempts = 3): AsyncGenerator<ImportLine, void, void> {
-    let changes: Change[];
-    try {
-      changes = await this.#plan(items);
-      const writes = changes.filter((change) => this.#isWritten(change));
-      if (writes.length > 0)
-        await (this.#options.revision === 0 ? this.#check(writes) : this.#write(writes));
-    } catch (error) {
-      // A lease has expired since it was looked up.
-      if (isEtcdError(error, 'LeaseNotFound') && attempts > 1)
-        return yield* this.#batch(items, attempts - 1);
-      if (!isTooLarge(error) && !isEtcdError(error, 'TooManyOps')) throw error;
-      if (items.length === 1) throw tooLarge(items[0]!);
-      yield* this.#batch(items.slice(0, items.length >> 1));
-      return yield* this.#batch(items.slice(items.length >> 1));
-    }
-    yield this.#count(changes);
-  }
-
-  async #plan(items: readonly Item[]): Promise<Change[]> {
-    const { revision } = this.#options;
-    const gets = items.map(({ key }) => op.get(key));
-    const current = await this.#client
-      .txn()
-      .thenDo(...gets)
-      .commit(this.#call);
-    this.#revision ||= current.revision;
-    const found = current.results.map((result) => ('kvs' in result ? result.kvs[0] : undefined));
-    const live = await this.#liveLeases(items.filter((_, i) => found[i] === undefined));
-    const outcomeOf = ({ value, lease }: Item, before: KeyValue | undefined): Change['outcome'] => {
-      if (before === undefined)
-        return lease === undefined ? 'new' : live.has(lease) ? 'leased' : 'expired';
-      if (equalBytes(before.value, value)) return 'same';
-      const isNewer = revision > 0 && before.modRevision > revision;
-      return isNewer && !this.#ownRevisions.has(before.modRevision) ? 'changed' : 'replaced';
-    };
-    return items.map((item, i) => ({ item, before: found[i], outcome: outcomeOf(item, found[i]) }));
-  }
-
-  async #liveLeases(items: readonly Item[]): Promise<Set<bigint>> {
-    const live = new Set(items.flatMap(({ lease }) => lease ?? []));
-    const ask = async (id: bigint): Promise<void> => {
-      if ((await this.#client.leases.timeToLive(id, this.#call)).ttl < 0) live.delete(id);
-    };
-    await Promise.all([...live].map(ask));
-    return live;
-  }
-
-  #isWritten({ outcome }: Change): boolean {
-    if (outcome === 'expired') return this.#options.keepsExpired === true;
-    return outcome !== 'same' && outcome !== 'changed';
-  }
-
-  /** Existing keys keep their leases. */
-  async #write(changes: readonly Change[]): Promise<void> {
-    const unchanged = changes.map(({ item, before }) =>
-      compare.modRevision(item.key, '=', before?.modRevision ?? 0),
-    );
-    const puts = changes.map(({ item: { key, value, lease }, before, outcome }) =>
-      outcome === 'leased' && lease !== undefined
-        ? op.put(key, value, { lease })
-        : op.put(key, value, { ignoreLease: before !== undefined }),
-    );
-    const result = await this.#client
-      .txn()
-      .if(...unchanged)
-      .thenDo(...puts)
-      .commit(this.#call);
-    if (!result.succeeded)
-      throw new RequestError(
-        'changed',
-        'Another client is writing the same keys.',
-        `The keys before line ${changes[0]?.item.line} were imported. Import the file again for the rest.`,
-      );
-    this.#ownRevisions.add(result.revision);
-  }
-
-  /** Fails if the write would be denied. Only the largest value is size-checked, at the end. */
-  async #check(changes: readonly Change[]): Promise<void> {
-    const items = changes.map(({ item }) => item);
-    for (const item of items)
-      if (this.#largest === undefined || sizeOf(item) > sizeOf(this.#largest)) this.#largest = item;
-    if (this.#options.isReadOnly !== true)
-      await this.#try(items.map(({ key }) => ({ key, value: '' })));
-  }
-
-  /** The API does not report --max-request-bytes, so this sends a trial request of that size. */
-  async #checkSize(item: Item): Promise<void> {
-    if (this.#options.isReadOnly === true) {
-      if (sizeOf(item) > DEFAULT_MAX_REQUEST_BYTES) throw tooLarge(item);
-      return;
-    }
-    await this.#try([item]).catch((error: unknown) => {
-      throw isTooLarge(error) ? tooLarge(item) : error;
-    });
-  }
-
-  /**
-   * The condition is never true, so nothing is written. It makes the request at least as large as
-   * the real one.
-   */
-  async #try(items: readonly { key: Uint8Array; value: Uint8Array | string }[]): Promise<void> {
-    await this.#client
-      .txn()
-      .if(compare.modRevision(items[0]!.key, '<', Number.MIN_SAFE_INTEGER))
-      .thenDo(...items.map(({ key, value }) => op.put(key, value, { lease: -1n })))
-      .commit(this.#call);
-  }
-
-  #count(changes: readonly Change[]): ImportLine {
-    const totals = this.#totals;
-    const keys: ImportedKey[] = [];
-    const changed: string[] = [];
-    for (const change of changes) {
-      const { item, before, outcome } = change;
-      if (outcome === 'changed') changed.push(keyText(item.key));
-      else if (outcome !== 'new') totals[outcome]++;
-      if (before === undefined && this.#isWritten(change)) totals.added++;
-      if (outcome !== 'changed' && outcome !== 'same' && this.#named++ < MAX_NAMED)
-        keys.push({ key: keyText(item.key), isNew: before === undefined, outcome });
-    }
-    return { ...totals, revision: this.#revision, changed, keys };
-  }
-}
-
-/** The key is sent twice: in the condition, and in the put. */
-const sizeOf = ({ key, value }: Item): number => 2 * key.length + value.length;
-
-const tooLarge = ({ line, key, value }: Item): RequestError =>
-  new RequestError(
-    'request',
-    `Line ${line} of the file is too large for the cluster: ${keyLabel(key.subarray(0, 200))} is ${sizeText(key.length + value.length)}.`,
-    'Remove the line, or raise --max-request-bytes on the members (1.5 MiB by default).',
-  );
-
-async function* batches(file: Chunks): AsyncGenerator<Item[], void, void> {
-  let items = new Map<string, Item>();
-  let bytes = 0;
-  for await (const item of itemsOf(file)) {
-    const name = keyText(item.key);
-    // A transaction may put each key only once.
-    if (items.size >= BATCH_KEYS || bytes + sizeOf(item) > BATCH_BYTES || items.has(name)) {
-      if (items.size > 0) yield [...items.values()];
-      items = new Map();
-      bytes = 0;
-    }
-    items.set(name, item);
-    bytes += sizeOf(item);
-  }
-  if (items.size > 0) yield [...items.values()];
 }

@@ -1,5 +1,6 @@
 // The JSON messages between the console's server and its page: one object per response, or one per
 // line for streamed responses.
+export type { ImportLine, ImportedKey } from '../key-import/report.ts';
 
 /**
  * A possibly binary key. Each invalid UTF-8 byte is encoded as the lone surrogate U+DC00 + byte
@@ -158,27 +159,6 @@ export interface DeleteLine {
   readonly deleted: number;
   /** Keys that were kept because another client wrote them after the preview. */
   readonly changed: readonly KeyText[];
-}
-
-export interface ImportedKey {
-  readonly key: KeyText;
-  readonly isNew: boolean;
-  /** `leased` and `expired` are new keys whose original lease still exists, or no longer does. */
-  readonly outcome: 'new' | 'replaced' | 'leased' | 'expired';
-}
-
-export interface ImportLine {
-  readonly added: number;
-  readonly replaced: number;
-  readonly same: number;
-  /** New keys that are attached to their original lease. */
-  readonly leased: number;
-  /** New keys whose lease no longer exists. They are skipped unless the user opts in. */
-  readonly expired: number;
-  readonly revision: number;
-  /** Keys that were skipped because another client wrote them after the preview. */
-  readonly changed: readonly KeyText[];
-  readonly keys: readonly ImportedKey[];
 }
 
 export interface LiveEvent extends Version {

@@ -1,14 +1,18 @@
 // Converts client errors into messages and advice for the page.
 import { GrpcStatus, isEtcdError } from '../base/errors.ts';
-import { messageOf } from '../base/thrown.ts';
 import { statusOf } from '../client/errors.ts';
 import { plainMessageOf } from '../client/plain-message.ts';
+import { ImportError, isTooLarge } from '../key-import/index.ts';
 import { isAuditFailure, isWithoutQuorum } from './cluster-reads.ts';
 import type { Problem } from './messages.ts';
 import { RequestError } from './parameters.ts';
 
 export function problemOf(error: unknown, user: string): Problem {
   if (error instanceof RequestError) return error.problem;
+  if (error instanceof ImportError) {
+    const { kind, message, advice } = error;
+    return { kind: kind === 'conflict' ? 'changed' : 'request', message, advice };
+  }
   const message = plainMessageOf(error);
   if (statusOf(error) === GrpcStatus.PermissionDenied) {
     const who = user === '' ? 'The current user' : `User ${user}`;
@@ -60,8 +64,3 @@ export function problemOf(error: unknown, user: string): Problem {
     return { kind: 'other', message: 'That revision has been compacted.' };
   return { kind: 'other', message };
 }
-
-/** Matches the member's request size limit, and gRPC's slightly higher one. */
-export const isTooLarge = (error: unknown): boolean =>
-  isEtcdError(error, 'RequestTooLarge') ||
-  (statusOf(error) === GrpcStatus.ResourceExhausted && /larger than max/.test(messageOf(error)));

@@ -19,17 +19,37 @@ export class LineError extends Error {
 }
 
 /**
- * Yields each line as it arrives, with its line feed if it has one. Lines hold the values of keys,
- * which may contain U+FFFD, so an invalid byte is not replaced.
+ * Yields each line as it arrives, with its line feed if it has one.
  * @throws LineError
  */
 export async function* linesOf(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   limitMiB: number,
 ): AsyncGenerator<string, void, void> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
   let line = 1;
   let pending = '';
+  for await (const part of linePartsOf(chunks)) {
+    pending += part;
+    if (pending.length > limitMiB * 2 ** 20)
+      throw new LineError(line, `is longer than ${limitMiB} MiB`);
+    if (!part.endsWith('\n')) continue;
+    yield pending;
+    pending = '';
+    line++;
+  }
+  if (pending !== '') yield pending;
+}
+
+/**
+ * Yields text as it arrives, in parts that have a line feed only at their end. Lines hold the values
+ * of keys, which may contain U+FFFD, so an invalid byte is not replaced.
+ * @throws LineError
+ */
+export async function* linePartsOf(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): AsyncGenerator<string, void, void> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  let line = 1;
   const decode = (bytes?: Uint8Array): string => {
     try {
       return decoder?.decode(bytes, { stream: bytes !== undefined }) ?? '';
@@ -39,18 +59,12 @@ export async function* linesOf(
   };
   for await (const piece of piecesOf(chunks)) {
     decoder ??= new TextDecoder(getBOMEncoding(piece) ?? 'utf-8', { fatal: true });
-    for (const text of decode(piece).split(/(?<=\n)/)) {
-      pending += text;
-      if (pending.length > limitMiB * 2 ** 20)
-        throw new LineError(line, `is longer than ${limitMiB} MiB`);
-      if (!text.endsWith('\n')) continue;
-      yield pending;
-      pending = '';
-      line++;
+    for (const part of decode(piece).split(/(?<=\n)/)) {
+      yield part;
+      if (part.endsWith('\n')) line++;
     }
   }
-  pending += decode();
-  if (pending !== '') yield pending;
+  yield decode();
 }
 
 /** A piece ends at each line feed, so that an error names its line. A mark is never split. */

@@ -17,4 +17,5 @@ export const TARGETS: Readonly<Record<string, () => Promise<{ readonly target: T
   json: () => import('./json.ts'),
   'server-config': () => import('./server-config.ts'),
   'cluster-yaml': () => import('./cluster-yaml.ts'),
+  'import-file': () => import('./import-file.ts'),
 };

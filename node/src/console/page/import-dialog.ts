@@ -8,6 +8,7 @@ import { countText, counted } from './text.ts';
 const REMARKS: Readonly<Record<ImportedKey['outcome'], string>> = {
   new: 'new',
   replaced: 'replaced',
+  kept: 'kept',
   leased: 'new, with its lease',
   expired: 'lease expired',
 };
