@@ -30,6 +30,7 @@ import {
   choiceFlags,
   destinationArgument,
 } from './backup/flags.ts';
+import { IMPORT_FLAGS, runImportCommand } from './backup/import.ts';
 import { printBackups, printCatalog } from './backup/list.ts';
 import { settingsOf } from './backup/settings.ts';
 import { concurrentBases, verifyArchive } from './backup/verify-archive.ts';
@@ -181,6 +182,23 @@ const COMMANDS: readonly Command[] = [
       KEY_FILE,
     ],
     run: (args, flags) => runExport(destinationArgument(args), flags),
+  },
+  {
+    name: 'import',
+    parameters: '<file>',
+    summary: 'Import keys from an export or from the JSON output of etcdctl',
+    description:
+      'Reads the output of `binnacle backup export` or `etcdctl get -w json`. Use - for standard input. The command checks the whole file, prints a plan, and prompts for confirmation before it writes to the running cluster.',
+    examples: [
+      'binnacle backup import keys.ndjson --plan',
+      'binnacle backup import keys.ndjson --on-conflict overwrite',
+      {
+        caption: 'Copy a prefix from etcd',
+        line: 'etcdctl --endpoints old-etcd:2379 get /config/ --prefix -w json | binnacle backup import - --yes binnacle',
+      },
+    ],
+    flags: IMPORT_FLAGS,
+    run: runImportCommand,
   },
 ];
 

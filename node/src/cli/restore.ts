@@ -27,6 +27,7 @@ import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../termi
 import { restoreDefaults } from './kubeadm/defaults.ts';
 import { POLICY_FLAGS, checkUndo, modeOf, targetOf } from './restore/target.ts';
 import { printOutcome, terminalOperator } from './restore/terminal.ts';
+import { YES } from '../terminal/confirmation.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { soleCommand } from '../terminal/program.ts';
 
@@ -79,7 +80,7 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
     'Amount by which to increase the revision. Earlier revisions are marked as compacted. 0 disables both.',
   ),
   boolFlag('in-place', 'Restore over the running cluster.'),
-  textFlag('yes', '', 'Skip the confirmation prompt. The value must be the cluster name.'),
+  YES,
   boolFlag('plan', 'Print the plan without changing anything.'),
   boolFlag('if-empty', 'On Kubernetes, restore in place only if the cluster has no data.'),
   boolFlag('no-safety-backup', 'Do not back up the current state before restoring.'),

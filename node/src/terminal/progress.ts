@@ -59,6 +59,11 @@ function progressText(bytes: number, totalBytes: number, perSecond: number): str
   return `${sizeText(bytes)} of ${sizeText(totalBytes)}, ${percent} %, ${speed}, ${left} left`;
 }
 
+/** For work that stops before its counter is complete. */
+export function eraseProgress(): void {
+  if (process.stderr.isTTY) process.stderr.write(ERASE_LINE);
+}
+
 /** Reports a step on standard error, replacing a progress line. */
 export function note(line: string): void {
   process.stderr.write(`${process.stderr.isTTY ? ERASE_LINE : ''}${line}\n`);

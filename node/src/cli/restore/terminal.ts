@@ -1,21 +1,16 @@
 // Prints the plan and the outcome of a restore, and prompts for its confirmation.
 import { heldBy } from '../../backup/index.ts';
-import { bytesFromLatin1, durationText, messageOf } from '../../base/index.ts';
+import { bytesFromLatin1, durationText } from '../../base/index.ts';
 import { PLAN_FORMAT_VARIABLE, planLine } from '../../kubernetes/plan-line.ts';
 import type { Operator, Outcome, Plan } from '../../recovery/index.ts';
 import { displayed } from '../backup/archive-flags.ts';
-import { ExitError, UsageError } from '../../terminal/errors.ts';
+import { isConfirmed } from '../../terminal/confirmation.ts';
 import type { Flags } from '../../terminal/flags.ts';
+import { interruptible } from '../../terminal/interruptible.ts';
 import { counter, note } from '../../terminal/progress.ts';
 import { lostPlanText, newClusterPlanText, planText } from './plan-text.ts';
 import { countText, pointName, rowsText, selectionFlags, stateRows } from './point-text.ts';
 import { prefixPlanText } from './prefix-text.ts';
-import { wasIgnored } from '../../platform/process/signals.ts';
-import { promptLine } from '../../terminal/password.ts';
-
-const EXIT_SIGINT = 130;
-/** npm forwards the Ctrl-C that the terminal already delivered. */
-const SIGNAL_ECHO_MS = 1000;
 
 export function terminalOperator(flags: Flags): Operator {
   return {
@@ -30,29 +25,11 @@ export function terminalOperator(flags: Flags): Operator {
       const isResult = plan.kind !== 'new-cluster' || plan.hasArchive || flags.bool('plan');
       (isResult ? process.stdout : process.stderr).write(text);
     },
-    confirm: (cluster) => isConfirmed(cluster, flags.text('yes')),
+    confirm: (cluster) => isConfirmed(cluster, flags.text('yes'), 'restore'),
     note,
-    interruptible,
+    interruptible: (work) => interruptible('the restore was interrupted', ['SIGINT'], work),
     onKeysWritten: counter('restored keys'),
   };
-}
-
-async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const controller = new AbortController();
-  let firstMs: number | undefined;
-  const interrupt = (): void => {
-    firstMs ??= Date.now();
-    if (Date.now() - firstMs > SIGNAL_ECHO_MS) process.exit(EXIT_SIGINT);
-    controller.abort(new Error('the restore was interrupted'));
-  };
-  if (!wasIgnored('SIGINT')) process.on('SIGINT', interrupt);
-  try {
-    return await work(controller.signal);
-  } catch (error) {
-    throw controller.signal.aborted ? new ExitError(EXIT_SIGINT, messageOf(error)) : error;
-  } finally {
-    if (!controller.signal.aborted) process.off('SIGINT', interrupt);
-  }
 }
 
 function textOf(plan: Plan & { now: Date }, flags: Flags): string {
@@ -107,19 +84,4 @@ export function printOutcome(outcome: Outcome): void {
 
 function print(...lines: readonly string[]): void {
   process.stdout.write(`${lines.join('\n')}\n`);
-}
-
-/** @throws UsageError if there is no terminal, or --yes names another cluster */
-async function isConfirmed(cluster: string, yes: string): Promise<boolean> {
-  if (yes !== '') {
-    if (yes === cluster) return true;
-    throw new UsageError(
-      `--yes=${yes} does not match the cluster name ${cluster}; nothing was changed`,
-    );
-  }
-  const typed = await promptLine(`Type the cluster name (${cluster}) to restore: `);
-  if (typed !== undefined) return typed === cluster;
-  throw new UsageError(
-    `cannot prompt for confirmation without a terminal: confirm with --yes=${cluster}`,
-  );
 }
