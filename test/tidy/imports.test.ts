@@ -120,14 +120,8 @@ const MODULES: Record<string, readonly string[]> = {
       'backup',
       'recovery',
       'reconcile',
-      'key-import',
-      'console',
-      'terminal',
-      'status',
-      'cluster-config',
-      'kubectl',
-      'local',
     ],
+    ...['key-import', 'console', 'terminal', 'status', 'cluster-config', 'kubectl', 'local'],
   ],
 };
 

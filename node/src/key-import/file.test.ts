@@ -110,6 +110,7 @@ test.each<[string, string, Key[]]>([
   ['a round lease ID under an exact header', response([ROUNDED]), [ROUNDED]],
   ['a round lease ID among others', etcdctlLine(ROUNDED) + etcdctlLine(LEASED), [ROUNDED, LEASED]],
   ['concatenated files', `\ufeff${response([A])}\ufeff{"key":"b","value":""}`, [A, EMPTY]],
+  ['a mark within a line', `${etcdctlLine(A)}\ufeff${etcdctlLine(A)}`, [A, A]],
   ['words that are valid Base64', '{"key":"user","value":"test"}', [keyOf('user', 'test')]],
   ['Base64 as a text value', '{"key":"a","value":"YQ=="}', [keyOf('a', 'YQ==')]],
   ['Base64 as a text key', '{"key":"YQ==","value":"","modRevision":0}', [keyOf('YQ==', '')]],

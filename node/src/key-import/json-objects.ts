@@ -74,16 +74,12 @@ class ObjectReader {
 
   /** @param part a line, or a part of one */
   read(part: string): JsonObject[] {
-    // Concatenated files have byte order marks in the middle, which `trimStart` removes.
-    const text = this.#open.length === 0 ? part.trimStart() : part;
     // ASCII in UTF-16 is valid UTF-8, with a NUL for every other byte.
-    if (text.includes('\0')) throw invalidAt({ line: this.#line }, WRONG_ENCODING);
-    const tokens = this.#tokensOf(text);
-    // The parser would wait for more of a word, and report it on a later line.
-    if (this.#open.length === 0 && text !== '' && tokens.length === 0) throw this.#syntaxError();
-    for (const token of tokens) this.#take(token);
+    if (part.includes('\0')) throw invalidAt({ line: this.#line }, WRONG_ENCODING);
+    // Concatenated files have byte order marks between their values.
+    for (const text of part.split(/(?=\ufeff)/)) this.#parse(text);
 
-    this.#heldCharacters = this.#complete.length > 0 ? 0 : this.#heldCharacters + text.length;
+    this.#heldCharacters = this.#complete.length > 0 ? 0 : this.#heldCharacters + part.length;
     if (this.#heldCharacters > OBJECT_LIMIT_MIB * 2 ** 20)
       throw invalidAt(this.#innermostPlace(), `is longer than ${OBJECT_LIMIT_MIB} MiB`);
     if (part.endsWith('\n')) this.#line++;
@@ -100,9 +96,19 @@ class ObjectReader {
     for (const token of this.#tokensOf(none)) this.#take(token);
   }
 
+  #parse(text: string): void {
+    const isBetweenValues = this.#open.length === 0;
+    const json = isBetweenValues ? text.replace(/^\ufeff?[ \t\r\n]*/, '') : text;
+    const tokens = this.#tokensOf(json);
+    // The parser would wait for more of a word, and report it on a later line.
+    if (isBetweenValues && json !== '' && tokens.length === 0) throw this.#syntaxError();
+    for (const token of tokens) this.#take(token);
+  }
+
   #tokensOf(text: string | typeof none): readonly Token[] {
     try {
-      const tokens = this.#tokenize(text);
+      // `none` ends the input, which the library's types omit.
+      const tokens = this.#tokenize(text as string);
       return tokens === none ? [] : getManyValues(tokens);
     } catch (error) {
       if (error instanceof RangeError)
