@@ -13,6 +13,11 @@ const MIB = 2 ** 20;
 const variable = (name: string, value: unknown) => ({ extraEnvVars: [{ name, value }] });
 const quota = (bytes: number) => variable('ETCD_QUOTA_BACKEND_BYTES', String(bytes));
 
+/** TLS alone would admit every client, where Bitnami's chart creates users by default. */
+const REQUIRED: Record<string, [string, unknown][]> = {
+  'auth.client.secureTransport': [['auth.rbac.create', false]],
+};
+
 /** A value for each key that is honored, and the text that it puts in the members' settings. */
 const HONORED: readonly (readonly [path: string, value: unknown, effect: string])[] = [
   ['auth.client.enableAuthentication', true, '"mode":"mutual"'],
@@ -55,7 +60,9 @@ const LISTED = `
 
 describe('a value of Bitnami’s chart', () => {
   it.for(HONORED)('is honored: %s', async ([path, value, effect]) => {
-    const { kit, set, warnings } = await parent.render(valuesAt([[path, value]]));
+    const { kit, set, warnings } = await parent.render(
+      valuesAt([...(REQUIRED[path] ?? []), [path, value]]),
+    );
     expect(JSON.stringify([kit, set])).toContain(effect);
     expect(warnings.filter((text) => text.startsWith(path))).toEqual([]);
   });
@@ -94,7 +101,7 @@ describe('a value of Bitnami’s chart', () => {
 
   it.for([
     [
-      { auth: { client: { future: 'x', secureTransport: true } } },
+      { auth: { client: { future: 'x', secureTransport: true }, rbac: { create: false } } },
       'auth.client.future: is ignored',
     ],
     [{ client: { secureTransport: true } }, 'client.secureTransport: is ignored: use tls.mode'],

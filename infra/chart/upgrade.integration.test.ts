@@ -168,9 +168,11 @@ describe.concurrent('volume expansion', () => {
 
   it('keeps the annotations of the template, too, where it has none', async (test) => {
     needsHelm(test);
-    const installed = JSON.parse(
-      JSON.stringify(await live({})).replace(/,"annotations":{[^}]*}/, ''),
-    ) as KubernetesObject;
+    const installed = await live({});
+    const [claim] = (installed['spec'] as StatefulSetSpec).volumeClaimTemplates;
+    const { metadata } = claim as unknown as KubernetesObject;
+    expect(metadata).toHaveProperty('annotations');
+    Reflect.deleteProperty(metadata, 'annotations');
     const objects = await upgradeOf([installed], {});
     expect(immutable(statefulSetIn(objects))).toEqual(
       immutable(installed['spec'] as StatefulSetSpec),

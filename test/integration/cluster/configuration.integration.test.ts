@@ -55,7 +55,11 @@ describe('a rejected start leaves no data directory behind', () => {
     ['an election timeout that is too short', ['--election-timeout', '200'], /election-timeout/],
     ['a bad cluster state', ['--initial-cluster-state', 'odd'], /initial-cluster-state|odd/],
     ['https without a certificate', HTTPS_ONLY, /cert|TLS/i],
-    ['a missing certificate', ['--cert-file', '/nope.crt', '--key-file', '/nope'], /nope/],
+    [
+      'a missing certificate',
+      [...HTTPS_ONLY, '--cert-file', '/nope.crt', '--key-file', '/nope'],
+      /nope/,
+    ],
     ['a missing configuration file', ['--config-file', '/nope.yaml'], /nope\.yaml/],
   ])('%s', async (_what, flags, message) => {
     const dataDir = join(directory, 'refused');
