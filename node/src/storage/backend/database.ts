@@ -157,6 +157,17 @@ export class Database {
   }
 
   /**
+   * Makes the other meta page refer to the latest commit too, so that damage to one of them cannot
+   * expose the commit before it. Must not be called during a commit.
+   */
+  async forgetPreviousCommit(): Promise<void> {
+    const meta = { ...this.meta, txid: this.meta.txid - 1 };
+    const id = meta.txid % 2;
+    await this.file.writeAt(encodeMeta(meta, id), id * meta.pageBytes);
+    await this.file.datasync();
+  }
+
+  /**
    * Makes the state read at open durable. It may exist only in the page cache if the previous
    * process was killed before its sync, or if a sync failed and the kernel marked the pages clean.
    * Without this, a commit could reuse pages that the last durable commit still needs.

@@ -79,3 +79,14 @@ test('writers that wait are released if the defragmentation fails', async () => 
   await expect(waited).resolves.toBeUndefined();
   expect(backend.isBacklogFull).toBe(false);
 });
+
+test.each([0, 1])('the new file is complete although its meta page %i is damaged', async (page) => {
+  const { world, backend } = await filled(24, LARGE);
+  await backend.defragment();
+  const hash = await backend.hash();
+  await backend.close();
+  const file = await world.disk.open('/db', 'readWrite');
+  await file.writeAt(new Uint8Array(4096), page * 4096);
+  await file.close();
+  expect(await (await openBackend(world)).hash()).toBe(hash);
+});

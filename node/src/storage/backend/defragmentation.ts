@@ -110,6 +110,8 @@ export class Defragmentation {
     const committed = copy.commit();
     const recorded = record(target);
     await committed.finally(() => recorded);
+    // Earlier commits of the copy are incomplete, or ahead of their consistent index.
+    await target.forgetPreviousCommit();
     try {
       await this.rename(temporary);
       await world.disk.syncDirectory(directoryOf(path));
