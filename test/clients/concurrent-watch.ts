@@ -11,10 +11,12 @@ export async function checkConcurrentWatches(report: Report, binary: string): Pr
   const directory = scratchDirectory('concurrent-watch');
   const cluster = await EtcdctlCluster.start({ binary, directory, members: 1, tls: false });
   const { host } = new URL(cluster.member(0).clientUrl);
-  for (const library of ['etcd3gw', 'etcd3-py'])
+  // etcd3-py depends on pyOpenSSL, which etcd3gw's other tests would then use for TLS.
+  const installations = { etcd3gw: gateway, 'etcd3-py': await install('python') };
+  for (const [library, installation] of Object.entries(installations))
     await report.test(`${library} watches concurrent writers`, async () => {
       const args = [join(gateway, 'concurrent_watch.py'), library, host];
-      const outcome = await run(join(gateway, 'venv/bin/python'), args, { timeoutMs: 120_000 });
+      const outcome = await run(join(installation, 'venv/bin/python'), args, { timeoutMs: 120_000 });
       if (outcome.code !== 0) throw new Error(`${outcome.stdout}${outcome.stderr}`);
     });
   await cluster.stop();
