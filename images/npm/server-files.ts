@@ -1,7 +1,9 @@
 // Writes the npm package's server bundle to a directory.
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
+import { create } from 'tar';
 import { bundle } from '../bundle.ts';
 import { PROJECT } from './paths.ts';
 
@@ -15,7 +17,16 @@ export async function writeServer(directory: string): Promise<readonly string[]>
   mkdirSync(directory, { recursive: true });
   for (const [name, contents] of files) writeFileSync(join(directory, name), contents);
   // `kubectl binnacle takeover` renders it, to check an upgrade before it changes anything.
-  const chart = join(directory, 'binnacle-chart.tgz');
-  execFileSync('tar', ['-czf', chart, '-C', join(PROJECT, 'helm'), 'binnacle']);
+  writeFileSync(join(directory, 'binnacle-chart.tgz'), await chartArchive());
   return packages;
+}
+
+/** The same bytes on every machine. It is not compressed, because versions of zlib differ. */
+async function chartArchive(): Promise<Buffer> {
+  const cwd = join(PROJECT, 'helm');
+  const paths = readdirSync(join(cwd, 'binnacle'), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => relative(cwd, join(parentPath, name)));
+  const archive = create({ cwd, portable: true, mtime: new Date(0) }, paths.sort());
+  return gzipSync(await buffer(archive), { level: 0 });
 }
