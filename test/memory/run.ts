@@ -15,10 +15,10 @@ import { SCENARIOS, planOf, titleOf } from './plan.ts';
 import { runSeed } from './seed.ts';
 
 /**
- * Clients with large and with tiny values, tasks on one member and on three, and a full member at
- * each limit.
+ * Clients with large and with tiny values and on three members, tasks on one member and on three,
+ * and a full member at each limit.
  */
-const DEFAULT_SEEDS = [1, 86, 2, 57, 5, 8];
+const DEFAULT_SEEDS = [1, 86, 6, 2, 57, 5, 8];
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({

@@ -25,7 +25,7 @@ import { proposed, rejectNoSpace } from './applied.ts';
 import type { LeaseDependencies } from './deps.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 import { bidi, unary, type Registration } from './registration.ts';
-import { reserve } from './reserve.ts';
+import { admit, reserve } from './reserve.ts';
 import { listenForEnd, requiresLeader } from './watch-call-end.ts';
 
 /** An element of the list, the object that it refers to, and its encoding. */
@@ -185,7 +185,7 @@ async function timeToLive(
   const caller = await access.requireUser(call);
   if (request.keys) {
     const size = sizeOfLeaseKeys(member.leases, id);
-    member.admitResult(size);
+    admit(member, call, size);
     await reserve(call, size.heapBytes + size.bufferBytes);
   }
   try {

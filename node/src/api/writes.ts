@@ -11,7 +11,7 @@ import { FairQueue, type CallContext, type Clock, type HandlerResult } from '../
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import { proposeAndRelease, type WithHeader } from './applied.ts';
 import type { MemberApi } from './member-api.ts';
-import { reserve } from './reserve.ts';
+import { admit, reserve } from './reserve.ts';
 
 const SMALL_BYTES = 16 * 1024;
 /** More would only wait in the log, where it delays small writes and can time out. */
@@ -53,7 +53,7 @@ export class Writes {
   ): Promise<T> {
     const { member } = this;
     try {
-      member.admitResult(size);
+      admit(member, call, size);
     } catch (error) {
       await this.checkPermission(write, call);
       throw error;

@@ -24,6 +24,8 @@ export interface Backpressure {
    * @returns a promise if the call must wait. It also resolves when the call is canceled
    */
   reserve(bytes: number, keyValues?: number): Promise<void> | undefined;
+  /** The memory that a response of `bytes` takes, if the transport holds a second copy. */
+  costOf?(bytes: number): number;
   /** Like `reserve`, but returns false instead of waiting. */
   tryReserve(bytes: number, keyValues?: number): boolean;
   /** For a stream that has sent, or no longer needs, what it reserved. It also ends a wait. */

@@ -15,7 +15,7 @@ import { FEW_KEYS } from '../../storage/index.ts';
 import type { RangeRequest } from '../../wire/gen/rpc.ts';
 import type { EncodedMessage } from '../../wire/index.ts';
 import { headerOf, type MemberApi } from '../member-api.ts';
-import { reserve } from '../reserve.ts';
+import { admit, reserve } from '../reserve.ts';
 import { PIECE_BYTES, type ResponseMemory } from './response-builder.ts';
 import { keysToRead, readRange } from './read.ts';
 
@@ -65,7 +65,7 @@ export class Ranges {
     size: ResultSize,
     build: Build,
   ): HandlerResult<EncodedMessage> {
-    this.member.admitResult(size);
+    admit(this.member, call, size);
     const memory = new ReservedMemory(this.member, this.pool, call, size.bufferBytes);
     try {
       if (keys <= FEW_KEYS && size.bufferBytes <= PIECE_BYTES)
@@ -134,7 +134,7 @@ class ReservedMemory implements ResponseMemory {
   use(bytes: number): void {
     const bufferBytes = (this.usedBytes += bytes);
     if (bufferBytes <= this.coveredBytes) return;
-    this.member.admitResult({ heapBytes: 0, bufferBytes });
+    admit(this.member, this.call, { heapBytes: 0, bufferBytes });
     const aheadBytes = Math.ceil(MARGIN * bufferBytes);
     const wantedBytes = bufferBytes <= this.bytes ? this.bytes : aheadBytes;
     this.coveredBytes = Math.min(wantedBytes, bufferBytes + BURST_BYTES);

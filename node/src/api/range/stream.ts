@@ -25,7 +25,7 @@ import {
   type EncodedMessage,
 } from '../../wire/index.ts';
 import { headerOf, type MemberApi } from '../member-api.ts';
-import { reserve } from '../reserve.ts';
+import { admit, reserve } from '../reserve.ts';
 import { RangeResponseBuilder, type ResponseMemory } from './response-builder.ts';
 import { readPlain } from './read.ts';
 
@@ -54,7 +54,7 @@ export async function streamRange(
   const size = sizeOfRange(store, request, isWhole);
   if (isWhole) {
     // Other sort orders decode the whole range at once, as a write does.
-    member.admitResult(size);
+    admit(member, call, size);
     await reserve(call, size.bufferBytes);
     const rangeResponse = { ...executeRange(store, request), header: headerOf(member) };
     responses.send({ rangeResponse });

@@ -173,7 +173,7 @@ export class JsonResponses {
   }
 
   /** What a response occupies in both encodings, given the size of the binary one. */
-  private costOf(bytes: number, keyValues: number): number {
+  costOf(bytes: number, keyValues = 0): number {
     if (this.deps.output.startPieces === undefined)
       return bytes + estimateJsonBytes(bytes, keyValues);
     return bytes + Math.min(bytes, JSON_FACTOR * STEP_BYTES);
