@@ -145,7 +145,7 @@ async function install(members: number, seed?: number) {
 }
 
 // These add members with a template that is then reverted, which few seeds do.
-const RARE_SEEDS = [108, 115, 133, 262];
+const RARE_SEEDS = [108, 115, 133, 262, 492];
 const SEEDS = new Set([...Array.from({ length: RUNS }, (_, i) => i + 1), ...RARE_SEEDS]);
 
 test.each([...SEEDS])('seed %d', async (seed) => {

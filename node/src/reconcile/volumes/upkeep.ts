@@ -6,6 +6,7 @@ import {
   isOutdated as hasOldTemplate,
   isReady,
   isRetiring,
+  lastPodOf,
   needsMove,
   runsMember,
 } from '../../kubernetes/index.ts';
@@ -131,8 +132,9 @@ function replaceEmpty(slot: Slot, state: ClusterState): VolumeStep | undefined {
  */
 function replaceOutsider(slot: Slot, state: ClusterState): VolumeStep | undefined {
   const { claim, pod, ordinal } = slot;
-  if (!claim || !pod?.spec?.nodeName || runsMember(pod) || !isMisplaced(slot, state))
-    return undefined;
+  if (!claim || !pod || runsMember(pod) || !isMisplaced(slot, state)) return undefined;
+  // With its recorded template, the pod can return to its volume.
+  if (!pod.spec?.nodeName && lastPodOf(claim) !== undefined) return undefined;
   const all = [...state.members, state.spare];
   const known = new Set(viewsOf(all).flatMap(({ voters, learners }) => [...voters, ...learners]));
   const joined = all.filter((one) => known.has(one.ordinal));
