@@ -16,7 +16,9 @@ export async function checkConcurrentWatches(report: Report, binary: string): Pr
   for (const [library, installation] of Object.entries(installations))
     await report.test(`${library} watches concurrent writers`, async () => {
       const args = [join(gateway, 'concurrent_watch.py'), library, host];
-      const outcome = await run(join(installation, 'venv/bin/python'), args, { timeoutMs: 120_000 });
+      const outcome = await run(join(installation, 'venv/bin/python'), args, {
+        timeoutMs: 120_000,
+      });
       if (outcome.code !== 0) throw new Error(`${outcome.stdout}${outcome.stderr}`);
     });
   await cluster.stop();
