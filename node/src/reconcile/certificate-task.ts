@@ -238,6 +238,8 @@ export class CertificateTask implements Task {
   private async perform(kit: KitFile, snapshot: Snapshot, action: Action): Promise<Outcome> {
     const { api, now, emitEvent } = this.world;
     await act({ api, kit, snapshot, now: now() }, action);
+    // The last refresh of the pods came before this write.
+    this.refreshedMs = 0;
     if (action.kind === 'request-reissue' && action.secret === probeSecret(kit)) {
       this.probe = 'requested';
       this.nextProbeMs = now().getTime() + probeIntervalMs(snapshot.observed, now());

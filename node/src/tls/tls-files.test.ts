@@ -3,8 +3,9 @@ import * as fs from 'node:fs';
 import * as net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import * as tls from 'node:tls';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { LogFields } from '../base/logger.ts';
 import { SILENT_LOGGER } from '../base/logger.ts';
 import 'reflect-metadata';
@@ -130,6 +131,35 @@ test('a replaced pair is used for new connections, and listeners are notified', 
   await pause();
   expect(reloads).toBe(1);
   expect(warnings).toEqual([]);
+});
+
+test('an early poll finds a replaced pair before the next period', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  closers.push(() => vi.useRealTimers());
+  const [first, second] = [await issue('first'), await issue('second')];
+  const files = new TlsFiles(first, logger);
+  closers.push(() => files.close());
+  const nextPoll = async () => {
+    vi.advanceTimersToNextTimer();
+    await untilScheduled();
+  };
+  const untilScheduled = async () => {
+    while (vi.getTimerCount() === 0) await setImmediate();
+  };
+  await nextPoll();
+  await nextPoll();
+
+  fs.copyFileSync(second.certFile, first.certFile);
+  fs.copyFileSync(second.keyFile, first.keyFile);
+  const old = files.credentials().cert;
+  files.pollEarly();
+  await untilScheduled();
+  // A change is loaded only if the files then stay the same for a while.
+  files.pollEarly();
+  await untilScheduled();
+  expect(files.credentials().cert).toBe(old);
+  await nextPoll();
+  expect(files.credentials().cert).toBe(fs.readFileSync(second.certFile, 'utf8'));
 });
 
 test('half a pair keeps the old one, with one warning, until the other half comes', async () => {

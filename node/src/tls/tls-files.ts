@@ -110,22 +110,33 @@ export class TlsFiles {
     return () => this.listeners.delete(listener);
   }
 
+  /** Polls now, unless a poll is running or a change is waiting to be confirmed. */
+  pollEarly(): void {
+    if (this.closed || this.timer === undefined || !this.isSettled) return;
+    this.timer.cancel();
+    void this.poll();
+  }
+
   close(): void {
     this.closed = true;
     this.timer?.cancel();
     this.listeners.clear();
   }
 
+  private get isSettled(): boolean {
+    return this.lastSeen === this.settled && this.settled !== '';
+  }
+
   private schedulePoll(): void {
     const { pollIntervalMs } = this.options;
     const poll = (): void => void this.poll();
-    this.timer =
-      this.lastSeen === this.settled && this.settled !== ''
-        ? atNextPeriod(backgroundClock, pollIntervalMs ?? POLL_INTERVAL_MS, poll)
-        : backgroundClock.after(pollIntervalMs ?? CONFIRM_INTERVAL_MS, poll);
+    this.timer = this.isSettled
+      ? atNextPeriod(backgroundClock, pollIntervalMs ?? POLL_INTERVAL_MS, poll)
+      : backgroundClock.after(pollIntervalMs ?? CONFIRM_INTERVAL_MS, poll);
   }
 
   private async poll(): Promise<void> {
+    this.timer = undefined;
     try {
       await this.reloadIfChanged();
       this.missing = 0;

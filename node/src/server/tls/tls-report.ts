@@ -32,6 +32,9 @@ export function tlsReport(
   member?: Member,
   transport?: PeerTransport,
 ): TlsReport {
+  // Whoever requests this report is probably waiting for new certificates.
+  live?.server.current?.pollEarly();
+  live?.peer.current?.pollEarly();
   const members = member?.membership.list() ?? [];
   const own = members.find((one) => one.id === member?.localId);
   return {
