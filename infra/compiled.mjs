@@ -1,6 +1,7 @@
 // Loads a Pulumi program, after compiling it if the sources have changed. This file is JavaScript,
 // so that it runs on any Node.js and without an install script.
 import { execFileSync } from 'node:child_process';
+import module from 'node:module';
 import { fileURLToPath, pathToFileURL, URL } from 'node:url';
 import { SOURCES, unlessCurrent } from '../images/incremental.mjs';
 
@@ -16,6 +17,8 @@ export async function runCompiled(name) {
   // Pulumi's SDK takes a stack trace for each resource, and would otherwise parse the source map of
   // every file in the trace.
   Error.prepareStackTrace = undefined;
+  // Pulumi's SDK loads TypeScript and npm's internals in every run. Node.js 20 has no such cache.
+  module.enableCompileCache?.(at('infra/dist/compile-cache'));
   const program = await import(pathToFileURL(at(`infra/dist/${name}.mjs`)).href);
   return program.default();
 }

@@ -2,9 +2,10 @@
 import { join } from 'node:path';
 import * as pulumi from '@pulumi/pulumi';
 import { Problem } from '../../images/problem.ts';
+import { messageOf } from '../../node/src/base/index.ts';
 import { image as imageShape } from '../../node/src/cluster-config/pods.ts';
 import { BEGINS_WITH_REGISTRY, repositoryOf } from '../objects/names.ts';
-import { BuiltImage, LoadedImage } from './workarounds/docker-cli.ts';
+import { BuiltImage } from './workarounds/docker-cli.ts';
 import {
   dockerImage,
   dockerSdk,
@@ -13,6 +14,7 @@ import {
   warnOfUnusableDaemon,
 } from './docker-provider.ts';
 import { currentCommit, prepareBuild, type ImageBuild } from './image-context.ts';
+import { loadIntoKind } from './kind-nodes.ts';
 import { knownValue } from './workarounds/known-value.ts';
 import { rejection, stopDeployment } from './workarounds/stop.ts';
 
@@ -94,15 +96,15 @@ export class BinnacleImage extends pulumi.ComponentResource {
           { ...build, ...push },
           { parent: this, aliases: [{ type: 'docker:index/image:Image' }] },
         );
-    const loaded =
-      cluster !== undefined &&
-      new LoadedImage(
-        `${name}-loaded`,
-        { ...build, image: built.reference, cluster },
-        { parent: this },
-      );
 
-    this.reference = loaded ? loaded.id.apply(() => image) : built.reference;
+    this.reference = built.reference.apply(async (known) => {
+      const isUpdate = pulumi.runtime.getEngine() !== undefined && !pulumi.runtime.isDryRun();
+      if (cluster !== undefined && isUpdate)
+        await loadIntoKind({ ...build, image: known }, cluster).catch((error: unknown) =>
+          stopDeployment(messageOf(error)),
+        );
+      return known;
+    });
     this.repository = previewedAs('binnacle', repository);
     this.tag = pulumi.output(tag);
     this.digest = previewedAs('', this.reference).apply((known) => known.split('@')[1] ?? '');

@@ -2,14 +2,13 @@
 import * as pulumi from '@pulumi/pulumi';
 import { messageOf } from '../../node/src/base/index.ts';
 import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
+import { SPARE_ORDINAL } from '../../node/src/kubernetes/index.ts';
 import type { Settings } from './settings/index.ts';
 import { withKubectl } from './workarounds/connection.ts';
 import { knownValue } from './workarounds/known-value.ts';
 import { stopDeployment } from './workarounds/stop.ts';
 
 const UNSUPPORTED = /^0\.[1-8]\.0\b/;
-/** Nine members, and the temporary one of a volume replacement. */
-const MAX_PODS = 10;
 
 /** A StatefulSet or a pod. */
 export interface LiveObject {
@@ -20,6 +19,7 @@ export interface LiveObject {
     readonly volumeClaimTemplates?: readonly unknown[];
     readonly containers?: readonly { readonly name: string; readonly image: string }[];
   };
+  readonly status?: { readonly replicas?: number };
 }
 
 interface Wanted {
@@ -55,7 +55,10 @@ export async function supportedUpgrade(
 async function readMembers(kubectl: Kubectl, name: string): Promise<LiveObject[]> {
   const set = await kubectl.get<LiveObject>('statefulset', name);
   if (set === undefined) return [];
-  const pods = Array.from({ length: MAX_PODS }, (_, ordinal) => `${name}-${ordinal}`);
+  // kubectl throttles itself after ten requests, and a missing pod takes two.
+  const { replicas = 0 } = set.spec;
+  const length = replicas > 0 && set.status?.replicas === replicas ? replicas : SPARE_ORDINAL;
+  const pods = [...Array(length).keys(), SPARE_ORDINAL].map((ordinal) => `${name}-${ordinal}`);
   const text = await kubectl.run(['get', 'pods', ...pods, '--ignore-not-found', '-o=json']);
   return [set, ...(text.trim() === '' ? [] : (JSON.parse(text) as { items: LiveObject[] }).items)];
 }

@@ -43,13 +43,13 @@ async function imageOfStack(stack: string): Promise<StackImage> {
   };
 }
 
-function builtImage(settings: StackSettings): StackImage {
+async function builtImage(settings: StackSettings): Promise<StackImage> {
   const { build, config } = settings;
   const isKind = loadsIntoKind(build);
   const target = isKind
     ? { kindCluster: build.kindCluster }
     : { registry: build.registry, repository: config.image.repository };
-  const platform = platformOfNodes(settings);
+  const platform = await platformOfNodes(settings);
   const args = { ...target, ...buildArgsOf(settings), platform, builder: build.builder };
   if (args.context !== undefined && !isAbsolute(args.context))
     args.context = join('dist', args.context);

@@ -1,7 +1,8 @@
 // Checks the configuration against the Kubernetes cluster, so that a mismatch fails the preview.
 // Pulumi's provider cannot list objects, so this uses kubectl. Without kubectl or the permission,
 // the update itself fails on the mismatch.
-import { spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
 import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
@@ -18,18 +19,21 @@ import type { StackSettings } from './keys.ts';
 import { kubeconfigFiles } from '../components/workarounds/kubeconfig.ts';
 
 /** The words that `kubectl get` prints, or undefined if it fails. */
-function get({ context }: StackSettings, ...args: string[]): string[] | undefined {
+async function get({ context }: StackSettings, ...args: string[]): Promise<string[] | undefined> {
   if (kubeconfigFiles(process.env).length === 0) return undefined;
   const all = [`--context=${context}`, 'get', ...args];
-  const { status, stdout } = spawnSync('kubectl', all, { encoding: 'utf8', timeout: 60_000 });
-  return status === 0 ? (stdout.match(/\S+/g) ?? []) : undefined;
+  return promisify(execFile)('kubectl', all, { timeout: 60_000 }).then(
+    ({ stdout }) => stdout.match(/\S+/g) ?? [],
+    () => undefined,
+  );
 }
 
 /** @throws pulumi.RunError if the namespace of a client does not exist */
-export function checkClientNamespaces(settings: StackSettings): void {
+export async function checkClientNamespaces(settings: StackSettings): Promise<void> {
   for (const [name, { namespace }] of clientEntries(settings.config)) {
     if (namespace === '' || namespace === settings.namespace) continue;
-    if (get(settings, 'namespace', namespace, '--ignore-not-found', '-o=name')?.length === 0)
+    const found = await get(settings, 'namespace', namespace, '--ignore-not-found', '-o=name');
+    if (found?.length === 0)
       throw new pulumi.RunError(
         `binnacle:clients.${name}.namespace: the namespace ${namespace} does not exist; create it first`,
       );
@@ -37,9 +41,9 @@ export function checkClientNamespaces(settings: StackSettings): void {
 }
 
 /** Warns of claims of another size, such as those that Bitnami's chart has left. */
-export function compareClaims(settings: StackSettings): void {
+export async function compareClaims(settings: StackSettings): Promise<void> {
   const { name, members, storage } = settings.config;
-  const words = get(
+  const words = await get(
     settings,
     'persistentvolumeclaims',
     ...Array.from({ length: members }, (_, ordinal) => `data-${name}-${ordinal}`),
@@ -55,7 +59,7 @@ export function compareClaims(settings: StackSettings): void {
 }
 
 /** Says, in the preview too, what a change of the CA means for clients. */
-export function announceRotation(settings: StackSettings): void {
+export async function announceRotation(settings: StackSettings): Promise<void> {
   const { name, tls } = settings.config;
   const read = (suffix: string, path: string) =>
     get(
@@ -63,12 +67,12 @@ export function announceRotation(settings: StackSettings): void {
       `configmap/${name}-${suffix}`,
       `--namespace=${settings.namespace}`,
       `-o=jsonpath={${path}}`,
-    )?.join(' ');
-  const kitJson = read('config', '.data.kit\\.json') ?? '';
+    ).then((words) => words?.join(' '));
+  const kitJson = (await read('config', '.data.kit\\.json')) ?? '';
   for (const text of restartWarnings(kitJson, tls)) void pulumi.log.warn(text);
   const isRaised = tls.caGeneration > Number(/"caGeneration":(\d+)/.exec(kitJson)?.[1]);
   if (!isRaised) return;
-  const metadata = JSON.parse(read('tls', '.metadata') ?? '{}') as ObjectMeta;
+  const metadata = JSON.parse((await read('tls', '.metadata')) ?? '{}') as ObjectMeta;
   const { used } = usedGeneration({ metadata }, 'tls.caGeneration');
   if (tls.caGeneration <= used) void pulumi.log.warn(usedGenerationText('tls.caGeneration', used));
   else if (tls.mode === 'mutual')
@@ -79,12 +83,12 @@ export function announceRotation(settings: StackSettings): void {
  * The platform to build for: build.platform, or that of the nodes. Empty if neither is known.
  * @throws pulumi.RunError if the members could be scheduled on a node that cannot run it
  */
-export function platformOfNodes(settings: StackSettings): string {
+export async function platformOfNodes(settings: StackSettings): Promise<string> {
   const { platform } = settings.build;
   const labels = Object.entries(settings.config.placement.nodeSelector);
   const selector = `--selector=${labels.map((label) => label.join('=')).join()}`;
   const field = '-o=jsonpath={.items[*].status.nodeInfo.architecture}';
-  const [first, ...others] = new Set(get(settings, 'nodes', selector, field)?.sort());
+  const [first, ...others] = new Set((await get(settings, 'nodes', selector, field))?.sort());
   if (first === undefined && platform === '' && settings.build.registry !== '')
     void pulumi.log.warn(
       "kubectl cannot list the nodes, so the image is built for this machine's architecture. Set build.platform, so that it is the same for everyone.",
@@ -108,9 +112,11 @@ const PLATFORMS = [
 ] as const;
 
 /** The value for `platform: auto`, if the Kubernetes cluster needs different pods. */
-export function detectedPlatform(settings: StackSettings): Pick<ClusterArgs, 'platform'> {
+export async function detectedPlatform(
+  settings: StackSettings,
+): Promise<Pick<ClusterArgs, 'platform'>> {
   if (settings.config.platform !== 'auto') return {};
-  const groups = get(settings, '--raw=/apis')?.join() ?? '';
+  const groups = (await get(settings, '--raw=/apis'))?.join() ?? '';
   const [platform] = PLATFORMS.find(([, group]) => groups.includes(`"${group}"`)) ?? [];
   if (platform === undefined) return {};
   void pulumi.log.warn(

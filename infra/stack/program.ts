@@ -4,6 +4,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { BinnacleCluster, adoptRetained } from '../components/index.ts';
 import { rejection } from '../components/workarounds/stop.ts';
 import { stackImage } from './image.ts';
+import type { StackSettings } from './keys.ts';
 import {
   checkClientNamespaces,
   compareClaims,
@@ -35,31 +36,21 @@ export const deploy = (): Promise<Record<string, unknown>> =>
 async function declareStack(): Promise<Record<string, unknown>> {
   const settings = readSettings();
   const settingsId = await sameSettings(settings);
-  checkClientNamespaces(settings);
-  compareClaims(settings);
-  announceRotation(settings);
-  const reportProgress = await progressReporter(settings);
-  const { commit, image } = await stackImage(settings);
-  const connection = {
-    // Otherwise the SDK stores the path in KUBECONFIG in the state. The provider still reads the
-    // variable.
-    kubeconfig: pulumi.output(undefined),
-    ...(settings.context === '' ? {} : { context: settings.context }),
-    // Update these in place. Otherwise the provider replaces them and everything that depends on
-    // them.
-    enableConfigMapMutable: true,
-    enableSecretMutable: true,
-  };
-  const provider = new kubernetes.Provider('kubernetes', connection);
-  const adopting = new kubernetes.Provider('kubernetes-adopting', {
-    ...connection,
-    upsertExistingObjects: true,
-  });
+  await checkClientNamespaces(settings);
+  // Pulumi starts the providers while kubectl reads the cluster.
+  const { provider, adopting } = kubernetesProviders(settings);
+  const [{ commit, image }, platform, reportProgress] = await Promise.all([
+    stackImage(settings),
+    detectedPlatform(settings),
+    progressReporter(settings),
+    compareClaims(settings),
+    announceRotation(settings),
+  ]);
   const cluster = new BinnacleCluster(
     'binnacle',
     {
       ...settings.cluster,
-      ...detectedPlatform(settings),
+      ...platform,
       image: { ...settings.cluster.image, ...image },
       namespace: settings.namespace,
     },
@@ -71,4 +62,23 @@ async function declareStack(): Promise<Record<string, unknown>> {
     commit,
     settingsId,
   };
+}
+
+function kubernetesProviders({ context }: StackSettings) {
+  const connection = {
+    // Otherwise the SDK stores the path in KUBECONFIG in the state. The provider still reads the
+    // variable.
+    kubeconfig: pulumi.output(undefined),
+    ...(context === '' ? {} : { context }),
+    // Update these in place. Otherwise the provider replaces them and everything that depends on
+    // them.
+    enableConfigMapMutable: true,
+    enableSecretMutable: true,
+  };
+  const provider = new kubernetes.Provider('kubernetes', connection);
+  const adopting = new kubernetes.Provider('kubernetes-adopting', {
+    ...connection,
+    upsertExistingObjects: true,
+  });
+  return { provider, adopting };
 }

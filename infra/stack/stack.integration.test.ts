@@ -251,7 +251,6 @@ describe('the image for kind', () => {
     );
   const imageIn = (resources: readonly Registration[]): unknown =>
     find(resources, BUILT).inputs['image'];
-  const LOADED = 'pulumi-nodejs:dynamic/binnacle:LoadedImage';
 
   it('has a tag derived from its contents', async () => {
     const first = imageIn((await build()).resources);
@@ -286,19 +285,17 @@ describe('the image for kind', () => {
     expect(imageIn(resources)).not.toBe(imageIn((await build()).resources));
   });
 
-  it('is not known, and not loaded, at a preview', async () => {
+  it('is not needed for a preview', async () => {
     const { resources } = await build(true);
-    expect(find(resources, LOADED).inputs['image']).toEqual({ __pulumiUnknown: true });
     expect(find(resources, 'kubernetes:apps/v1:StatefulSet').inputs).toMatchObject({
       metadata: { name: 'binnacle' },
     });
   });
 
-  it('is loaded into the nodes before the first object is created', async () => {
+  it('is built before the first object is created', async () => {
     const { resources } = await build();
     const order = resources.map(({ type }) => type);
-    expect(order.indexOf(LOADED)).toBeGreaterThan(order.indexOf(BUILT));
-    expect(order.indexOf('kubernetes:core/v1:ConfigMap')).toBeGreaterThan(order.indexOf(LOADED));
+    expect(order.indexOf('kubernetes:core/v1:ConfigMap')).toBeGreaterThan(order.indexOf(BUILT));
   });
 
   it('is built by docker.Image with build.builder, on the daemon of the Docker context', async () => {
@@ -317,7 +314,6 @@ describe('the image for kind', () => {
     const { resources } = await build();
     expect(find(resources, 'binnacle:index:BinnacleImage', 'image').aliases).toHaveLength(1);
     expect(find(resources, BUILT, 'image').aliases).toHaveLength(1);
-    expect(find(resources, LOADED).name).toBe('image-loaded');
   });
 
   it('is built for the architecture of the nodes, which must all have the same', async () => {

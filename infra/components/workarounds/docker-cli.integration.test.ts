@@ -4,7 +4,8 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { BuiltImage, LoadedImage } from './docker-cli.ts';
+import { loadIntoKind } from '../kind-nodes.ts';
+import { BuiltImage } from './docker-cli.ts';
 import { capture } from '../testing/capture.ts';
 
 const directory = fs.mkdtempSync(join(tmpdir(), 'binnacle-docker-'));
@@ -36,27 +37,17 @@ esac
 `;
 
 type Method = (...args: unknown[]) => Promise<{ outs?: object; changes?: boolean }>;
-let image: Record<'create' | 'diff', Method>, loader: typeof image;
+let image: Record<'create' | 'diff', Method>;
 
 const write = (name: string, text = '') =>
   fs.writeFileSync(join(directory, name), text, { mode: 0o755 });
 const read = (name: string) => fs.readFileSync(join(directory, name), 'utf8');
 
 beforeAll(async () => {
-  const { resources } = await capture(() => {
-    new BuiltImage('image', BUILD, {});
-    new LoadedImage('loaded', { ...BUILD, cluster: 'test' }, {});
-  });
-  const load = (name: string) => {
-    write(
-      `${name}.cjs`,
-      String(resources.find((each) => each.name === name)!.inputs['__provider']),
-    );
-    const code = createRequire(import.meta.url)(join(directory, `${name}.cjs`));
-    return (code as { handler: () => typeof image }).handler();
-  };
-  image = load('image');
-  loader = load('loaded');
+  const { resources } = await capture(() => void new BuiltImage('image', BUILD, {}));
+  write('image.cjs', String(resources.find(({ name }) => name === 'image')!.inputs['__provider']));
+  const code = createRequire(import.meta.url)(join(directory, 'image.cjs'));
+  image = (code as { handler: () => typeof image }).handler();
   vi.stubEnv('PATH', `${directory}:/usr/bin:/bin`);
 });
 beforeEach(() => {
@@ -117,18 +108,23 @@ test('given credentials are used, and are not outputs', async () => {
 test('only a new image needs Docker, and the error names the alternative', async () => {
   for (const name of ['version.fails', 'get.fails'])
     write(name, 'Cannot connect to the Docker daemon');
-  const loaded = { ...BUILD, cluster: 'test' };
   expect(await image.diff('id', PUSH, { ...PUSH, password: 'new' })).toEqual({ changes: false });
-  expect(await loader.diff('id', loaded, loaded)).toEqual({ changes: false });
+  await loadIntoKind(BUILD, 'test');
   expect(await image.diff('id', { imageName: PUSH.image }, PUSH)).toEqual({ changes: true });
   await expect(image.create(PUSH)).rejects.toThrow('set image.registry and image.digest');
 });
 
 test('new kind nodes get the image, even if Docker has lost it', async () => {
-  const loaded = { ...BUILD, cluster: 'test' };
-  expect(await loader.diff('id', loaded, loaded)).toEqual({ changes: false });
+  await loadIntoKind(BUILD, 'test');
+  expect(read('calls')).toBe('get\nexec\n');
   write('exec.fails', 'no such image "r.example/b:1-abc" present');
-  expect(await loader.diff('id', loaded, loaded)).toEqual({ changes: true });
-  await loader.create(loaded);
+  await loadIntoKind(BUILD, 'test');
   expect(read('calls')).toMatch(/build\nload\n$/);
+});
+
+test('a failed load names the kind cluster, and how to create it', async () => {
+  for (const name of ['exec.fails', 'load.fails']) write(name, 'no nodes found');
+  await expect(loadIntoKind(BUILD, 'test')).rejects.toThrow(
+    /no nodes found\nInstall kind and run: kind create cluster --name test/,
+  );
 });

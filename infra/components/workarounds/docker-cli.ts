@@ -1,12 +1,12 @@
 // Pulumi's Docker provider stores the daemon's address in the state, and connects to it at every
-// refresh. These dynamic resources build, push and load the image with the docker command instead.
-// They follow the user's Docker context without storing it, and need a daemon only for a new image.
+// refresh. This dynamic resource builds and pushes the image with the docker command instead. It
+// follows the user's Docker context without storing it, and needs a daemon only for a new image.
 //
 // The text of these functions is stored in the state and runs in another process, so they may use
 // only each other.
 import * as pulumi from '@pulumi/pulumi';
 
-interface Build {
+export interface Build {
   /** The image's tag ends in a hash of everything below. */
   readonly image: string;
   readonly context: string;
@@ -21,15 +21,11 @@ export interface Publication extends Build {
   readonly password?: string;
 }
 
-interface Load extends Build {
-  readonly cluster: string;
-}
-
 const isDenied = (text: string) =>
   /denied|unauthorized|no basic auth|authentication|forbidden/i.test(text);
 
 /** Resolves to stdout, or to the last lines of the error. */
-function run(program: string, args: readonly string[], input = '') {
+export function run(program: string, args: readonly string[], input = '') {
   const { execFile } = process.getBuiltinModule('node:child_process');
   // Attestations would turn the image into an index.
   const env = { ...process.env, BUILDX_NO_DEFAULT_ATTESTATIONS: '1' };
@@ -52,7 +48,12 @@ async function daemonArchitecture(image: string): Promise<string> {
   );
 }
 
-async function buildUnlessPresent({ image, context, platform, buildArgs }: Build): Promise<void> {
+export async function buildUnlessPresent({
+  image,
+  context,
+  platform,
+  buildArgs,
+}: Build): Promise<void> {
   const architecture = await daemonArchitecture(image);
   if ((await run('docker', ['image', 'inspect', image])).ok) return;
   const { existsSync, readFileSync } = process.getBuiltinModule('node:fs');
@@ -148,10 +149,11 @@ const publisher = (): pulumi.dynamic.ResourceProvider<
  * The input from which Pulumi loads a dynamic provider. `pulumi.dynamic.Resource` would create it
  * with the TypeScript compiler and the debugger, which takes seconds in every run.
  */
-function providerInput(provider: () => object, ...own: ((...args: never[]) => unknown)[]) {
-  const functions = [run, daemonArchitecture, buildUnlessPresent, ...own];
-  const lines = functions.map((each) => `const ${each.name} = ${String(each)};`);
-  return { __provider: [...lines, `exports.handler = ${String(provider)};`].join('\n') };
+function providerText(): string {
+  const building = [run, daemonArchitecture, buildUnlessPresent];
+  const pushing = [isDenied, transfer, digestIn, digestInRegistry, pushUnlessPresent, publish];
+  const lines = [...building, ...pushing].map((each) => `const ${each.name} = ${String(each)};`);
+  return [...lines, `exports.handler = ${String(publisher)};`].join('\n');
 }
 
 export type Args<T> = { readonly [Key in keyof T]: pulumi.Input<NonNullable<T[Key]>> };
@@ -164,47 +166,7 @@ export class BuiltImage extends pulumi.CustomResource {
 
   constructor(name: string, args: Args<Publication>, opts: pulumi.CustomResourceOptions) {
     const outputs = { reference: undefined, commit: undefined };
-    const helpers = [isDenied, transfer, digestIn, digestInRegistry, pushUnlessPresent, publish];
-    const inputs = { ...args, ...outputs, ...providerInput(publisher, ...helpers) };
+    const inputs = { ...args, ...outputs, __provider: providerText() };
     super('pulumi-nodejs:dynamic/binnacle:Image', name, inputs, opts);
-  }
-}
-
-async function load(inputs: Load) {
-  const { image, cluster } = inputs;
-  await buildUnlessPresent(inputs); // Docker may have lost it too
-  const { ok, text } = await run('kind', ['load', 'docker-image', image, '--name', cluster]);
-  if (ok) return { id: `${cluster}/${image}`, outs: { image, cluster } };
-  throw new Error(
-    `Cannot load ${image} into the kind cluster ${cluster}: ${text}\nInstall kind and run: kind create cluster --name ${cluster}`,
-  );
-}
-
-/** False if the nodes cannot be asked, so that a preview needs no Docker. */
-async function isMissingFromNodes({ image, cluster }: Load): Promise<boolean> {
-  const nodes = await run('kind', ['get', 'nodes', '--name', cluster]);
-  for (const node of nodes.ok ? nodes.text.split('\n') : []) {
-    const { ok, text } = await run('docker', ['exec', node, 'crictl', 'inspecti', image]);
-    if (!ok && text.includes('no such image')) return true;
-  }
-  return false;
-}
-
-const loader = (): pulumi.dynamic.ResourceProvider<Load, Pick<Load, 'image' | 'cluster'>> => ({
-  create: (inputs) => load(inputs),
-  update: (_id, _olds, news) => load(news),
-  diff: async (_id, olds, news) => ({
-    changes:
-      olds.image !== news.image ||
-      olds.cluster !== news.cluster ||
-      (await isMissingFromNodes(news)),
-  }),
-});
-
-/** An image in the nodes of a kind cluster. */
-export class LoadedImage extends pulumi.CustomResource {
-  constructor(name: string, args: Args<Load>, opts: pulumi.CustomResourceOptions) {
-    const inputs = { ...args, ...providerInput(loader, load, isMissingFromNodes) };
-    super('pulumi-nodejs:dynamic/binnacle:LoadedImage', name, inputs, opts);
   }
 }
