@@ -1,7 +1,6 @@
 // Summarizes a snapshot file or a member's database.
 import {
   Crc32cStream,
-  EMPTY_BYTES,
   LargeSet,
   bytesFromLatin1,
   latin1FromRange,
@@ -10,6 +9,7 @@ import {
 } from '../../base/index.ts';
 import { ReadOnlyBackend, checkFile } from '../../storage/index.ts';
 import { IndexedFields } from '../../storage/mvcc/encoded.ts';
+import { RecordRun } from '../../storage/mvcc/hash.ts';
 import { mainAt } from '../../storage/mvcc/revision.ts';
 import { withDecompressed } from '../../recovery/offline/compressed-snapshot.ts';
 import { requireFile, type Tool } from '../../recovery/offline/world.ts';
@@ -37,17 +37,12 @@ export async function snapshotStatus(tool: Tool, path: string): Promise<Snapshot
 }
 
 async function statusOf(tool: Tool, path: string): Promise<SnapshotStatus> {
-  const problems = await checkFile(tool.world, path);
-  if (problems.length > 0) {
-    throw new Error(
-      `snapshot file integrity check failed. ${problems.length} errors found.\n${problems.join('\n')}`,
-    );
-  }
+  const content = await checkedContent(tool, path);
   const backend = await ReadOnlyBackend.peek(tool.world, path);
   try {
     const version = backend.get('meta', utf8FromText('storageVersion'));
     return {
-      ...(await contentOf(tool, backend)),
+      ...content,
       totalSize: backend.sizeBytes,
       version: version === undefined ? '' : (textFromUtf8(version) ?? ''),
     };
@@ -56,18 +51,20 @@ async function statusOf(tool: Tool, path: string): Promise<SnapshotStatus> {
   }
 }
 
-async function contentOf(
+async function checkedContent(
   { world }: Tool,
-  backend: ReadOnlyBackend,
+  path: string,
 ): Promise<Pick<SnapshotStatus, 'hash' | 'revision' | 'totalKey'>> {
   const crc = new Crc32cStream();
+  const run = new RecordRun(crc);
   const fields = new IndexedFields();
   const keys = new LargeSet<string>();
   let revision = 0;
-  for (const name of backend.bucketNames()) {
+  const problems = await checkFile(world, path, (name) => {
     crc.add(bytesFromLatin1(name));
-    backend.forEachInPlace(name, EMPTY_BYTES, (page, start, valueStart, end) => {
-      crc.add(page, start, end);
+    return (page, start, valueStart, end, pageCrc, isLast) => {
+      run.extend(start, end);
+      if (pageCrc === undefined || isLast === true) run.end(page, pageCrc);
       if (name !== KEY_BUCKET) return true;
       if (valueStart - start < REVISION_BYTES)
         throw new Error(`bucket ${name} contains a key that is not a valid revision`);
@@ -77,8 +74,12 @@ async function contentOf(
       if (valueStart - start === REVISION_BYTES) keys.add(changed);
       else keys.delete(changed);
       return true;
-    });
-    await world.clock.yieldNow();
+    };
+  });
+  if (problems.length > 0) {
+    throw new Error(
+      `snapshot file integrity check failed. ${problems.length} errors found.\n${problems.join('\n')}`,
+    );
   }
   return { hash: crc.value, revision, totalKey: keys.size };
 }

@@ -377,7 +377,7 @@ export class Tree {
   }
 }
 
-function visitInPlace(leaf: Page | Node, first: number, visit: VisitInPlace): boolean {
+export function visitInPlace(leaf: Page | Node, first: number, visit: VisitInPlace): boolean {
   for (let i = first; i < leaf.count; i++) {
     if (leaf instanceof Node) {
       const key = leaf.key(i);

@@ -55,7 +55,7 @@ export function isHashed(
  * Adjacent records of a page, which are hashed together. Reading the page has already computed its
  * CRC, so a run that fills the page needs no second pass over the bytes.
  */
-class RecordRun {
+export class RecordRun {
   private readonly crc: Crc32cStream;
   private from = 0;
   private to = 0;
