@@ -18,6 +18,7 @@ import {
   COMMAND_LINE,
   CONSOLE_PAGE,
   CTL_COMMAND,
+  CTL_ENTRY,
   ENTRY,
   LOCAL_COMMANDS,
   LOCAL_COMMANDS_OF_IMAGE,
@@ -121,7 +122,11 @@ export async function bundle(target: keyof typeof TARGETS = 'image'): Promise<Bu
     }),
     build({
       ...OPTIONS,
-      entryPoints: { 'binnacle-ctl': CTL_COMMAND },
+      entryPoints: {
+        'binnacle-ctl': CTL_COMMAND,
+        ...(target === 'package' && { 'binnacle-ctl-entry': CTL_ENTRY }),
+      },
+      define: { 'import.meta.dirname': '__dirname' },
       splitting: false,
       // Importing a built-in module loads all its lazy exports. Requiring it does not.
       format: 'cjs',

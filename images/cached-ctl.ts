@@ -12,7 +12,7 @@ const RARELY_USED =
   /^(node:)?(child_process|dns|dns\/promises|perf_hooks|readline\/promises|zlib)$/;
 
 type Ctl = typeof import('../node/src/cli/ctl-command.ts');
-const load = createRequire(import.meta.url);
+const load = createRequire(FILE);
 
 function requireLazily(name: string): unknown {
   if (!RARELY_USED.test(name)) return load(name);
@@ -50,7 +50,9 @@ function readIfPossible(path: string): Buffer | undefined {
   }
 }
 
-export const runCtl: Ctl['runCtl'] = (argv, name) => {
+export const runCtl: Ctl['runCtl'] = (argv, name) => loadCtl().runCtl(argv, name);
+
+export function loadCtl(): Ctl {
   const path = cachePath();
   const cachedData = path === undefined ? undefined : readIfPossible(path);
   const source = `(function (module, require) {${fs.readFileSync(FILE, 'latin1')}\n})`;
@@ -58,5 +60,5 @@ export const runCtl: Ctl['runCtl'] = (argv, name) => {
   if (path !== undefined && script.cachedDataRejected !== false) saveAfterRun(script, path);
   const module = { exports: {} as Ctl }; // the file replaces it
   (script.runInThisContext() as (...args: unknown[]) => void)(module, requireLazily);
-  return module.exports.runCtl(argv, name);
-};
+  return module.exports;
+}

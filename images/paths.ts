@@ -19,5 +19,6 @@ export const LOCAL_COMMANDS = at('../node/src/cli/local-commands.ts');
 export const LOCAL_COMMANDS_OF_IMAGE = at('./binnacle/local-commands.ts');
 export const CTL_COMMAND = at('../node/src/cli/ctl-command.ts');
 export const CACHED_CTL = at('./cached-ctl.ts');
+export const CTL_ENTRY = at('./ctl-entry.ts');
 /** Sources of the `binnacle console` page. */
 export const CONSOLE_PAGE = at('../node/src/console/page');

@@ -259,7 +259,7 @@ const TEST_HELPERS = /^(node\/src\/platform\/testing|test\/support)\//;
 
 /** Entry points, which no file imports statically. */
 const ENTRIES = new Map([
-  ['images/cached-ctl.ts', 'images/bundle.ts, by path'],
+  ['images/ctl-entry.ts', 'images/bundle.ts, by path'],
   ['images/binnacle/local-commands.ts', 'images/bundle.ts, by path'],
   ['node/proto/generate.ts', 'npm run generate'],
   ['node/reference/generate.ts', 'npm run generate'],
