@@ -131,6 +131,7 @@ const STORIES: Readonly<Record<string, readonly string[]>> = {
     'get p/ --prefix -w json --limit=1',
     'get p/a -w fields',
     'get p/ --prefix --stream -w json',
+    'get p/ --prefix --stream',
     'get p/a p/c --order=DESCEND --keys-only',
     'get p/a --sort-by=size',
     'get p/a --consistency=x',

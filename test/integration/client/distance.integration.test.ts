@@ -5,6 +5,8 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { scratchDirectory, serverBinary } from '../../support/paths.ts';
+import { run } from '../../support/process.ts';
 
 const VALUE = Buffer.alloc(1_000_000, 'v');
 /** Long enough for the other side to send all that its window allows. */
@@ -15,7 +17,9 @@ beforeAll(async () => void (cluster = await startCluster()));
 afterAll(() => cluster.stop());
 
 /** Holds the bytes of both directions until neither side sends more. */
-async function roundsOf(work: (client: Client) => Promise<unknown>): Promise<number> {
+async function roundsOf(
+  work: (client: Client, endpoint: string) => Promise<unknown>,
+): Promise<number> {
   const { hostname: host, port } = new URL(cluster.endpoints[0]!);
   const held: (() => void)[] = [];
   let rounds = 0;
@@ -42,7 +46,7 @@ async function roundsOf(work: (client: Client) => Promise<unknown>): Promise<num
   using client = new Client({ endpoints, timeoutMs: 60_000 });
   await client.get('connect');
   const before = rounds;
-  await work(client).finally(() => proxy.close());
+  await work(client, endpoints[0]!).finally(() => proxy.close());
   return rounds - before;
 }
 
@@ -54,4 +58,22 @@ test('a megabyte is written, read and watched in a few round trips', async () =>
     for await (const _ of client.watch('large', { startRevision: 1 })) return;
   };
   expect(await roundsOf(watch)).toBeLessThan(15);
+});
+
+test('commands copy four megabytes in a few round trips', async () => {
+  using client = new Client({ endpoints: cluster.endpoints });
+  for (let n = 0; n < 4; n++) await client.put(`copied/${n}`, VALUE);
+  const cwd = scratchDirectory('distance');
+  for (const line of [
+    'ctl get copied/ --prefix --stream',
+    'ctl snapshot save a.db',
+    'backup save backups',
+  ]) {
+    const rounds = await roundsOf(async (_, endpoint) => {
+      const args = [...line.split(' '), `--endpoints=${endpoint}`, '--dial-timeout=1m'];
+      expect(await run(serverBinary, args, { cwd })).toMatchObject({ code: 0 });
+    });
+    // With windows of 64 KiB, each would take 120 rounds.
+    expect(rounds, line).toBeLessThan(40);
+  }
 });

@@ -11,12 +11,12 @@ import {
   type LeaseTimeToLiveResponse,
   type MemberListResponse,
   type PutResponse,
-  type RangeResponse,
   type ResponseHeader,
   type StatusResponse,
   type TxnResponse,
 } from '../../wire/gen/rpc.ts';
 import { PermissionType } from '../../wire/gen/auth.ts';
+import type { LazyRange } from './lazy-range.ts';
 import type { Printer } from './printer.ts';
 import { quoted } from './quoted.ts';
 import { leaseText } from './simple.ts';
@@ -81,13 +81,13 @@ const labelsOf = (prefix: string) => ({
 });
 const LABELS = { '': labelsOf(''), Prev: labelsOf('Prev') };
 
-function keyValueFields(kvs: readonly KeyValue[], hex: boolean, prefix: '' | 'Prev' = '') {
+function keyValueFields(kvs: Iterable<KeyValue>, hex: boolean, prefix: '' | 'Prev' = '') {
   return (out: Printer): void => {
     for (const kv of kvs) printKeyValue(out, kv, hex, prefix);
   };
 }
 
-export function rangeFields({ header, kvs, more, count }: RangeResponse, hex: boolean): Lines {
+export function rangeFields({ header, kvs, more, count }: LazyRange, hex: boolean): Lines {
   return [
     ...headerFields(header, hex),
     keyValueFields(kvs, hex),
@@ -138,7 +138,13 @@ export function timeToLiveFields(response: LeaseTimeToLiveResponse, hex: boolean
     leaseField('ID', id, hex),
     field('TTL', ttl),
     field('GrantedTTL', grantedTtl),
-    ...keys.map((key) => field('Key', quoted(key))),
+    (out) => {
+      for (const key of keys) {
+        out.ascii(LABELS[''].key);
+        out.quoted(key);
+        out.ascii('\n');
+      }
+    },
   ];
 }
 

@@ -1,17 +1,14 @@
 // get, put, del and compaction.
+import { deadlineExceeded, MAX_TIMER_MS } from '../../client/abort.ts';
 import { toClientError } from '../../client/errors.ts';
-import {
-  KVService,
-  RangeResponse,
-  type RangeRequest,
-  type RangeStreamResponse,
-} from '../../wire/gen/rpc.ts';
+import { KVService, RangeResponse, type RangeRequest } from '../../wire/gen/rpc.ts';
 import { exactly, type Command } from '../../terminal/commands.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { boolFlag, type Flags } from '../../terminal/flags.ts';
 import { bytesFromEscaped } from '../../base/escaped-bytes.ts';
 import { deleteFields, putFields, rangeFields } from './fields.ts';
 import { formatOf, inFormats, printResponse, print } from './format.ts';
+import { lazyRange, RANGE, RANGE_STREAM, type LazyRange } from './lazy-range.ts';
 import {
   DELETE_FLAGS,
   GET_FLAGS,
@@ -82,39 +79,46 @@ async function get(args: readonly string[], flags: Flags): Promise<void> {
     );
   if (valueOnly && format !== 'simple')
     throw new UsageError(`--print-value-only has no effect with -w ${format}; remove one of them`);
-  const response = flags.bool('stream')
-    ? await streamed(flags, request)
-    : await unaryCall(flags, KVService.range, request, 'repeatable');
-  showRange(flags, response, valueOnly);
+  const parts: Uint8Array[] = [];
+  if (!flags.bool('stream')) parts.push(await unaryCall(flags, RANGE, request, 'repeatable'));
+  else
+    await readStream(flags, request, (part) => {
+      // The other formats start with the header, which is in the last part.
+      if (format === 'simple') showRange(flags, lazyRange([part]), valueOnly);
+      else parts.push(part);
+    });
+  showRange(flags, lazyRange(parts), valueOnly);
 }
 
-export function showRange(flags: Flags, response: RangeResponse, valueOnly = false): void {
+export function showRange(flags: Flags, response: LazyRange, valueOnly = false): void {
+  const kvs = formatOf(flags) === 'protobuf' ? [...response.kvs] : response.kvs;
   printResponse(flags, {
-    message: [RangeResponse, response],
+    message: [RangeResponse, { ...response, kvs } as RangeResponse], // JSON takes any iterable
     fields: (hex) => rangeFields(response, hex),
     simple: (out, hex) => printRange(out, response, hex, valueOnly),
   });
 }
 
-/** Merges a streamed response into one. */
-function streamed(flags: Flags, request: RangeRequest): Promise<RangeResponse> {
+/** The timeout applies to each part, so that a slow reader of the output does not cause one. */
+function readStream(
+  flags: Flags,
+  request: RangeRequest,
+  use: (part: Uint8Array) => void,
+): Promise<void> {
   return withTransport(flags, async (transport) => {
-    const { timeoutMs } = transport;
-    const stream = await transport.serverStream(KVService.rangeStream, request, { timeoutMs });
-    const whole = RangeResponse.create();
+    const stream = await transport.serverStream(RANGE_STREAM, request, {});
+    const timeoutMs = Math.min(transport.timeoutMs, MAX_TIMER_MS);
+    const timer = setTimeout(() => stream.destroy(deadlineExceeded()), timeoutMs);
     try {
       for await (const part of stream) {
-        const { rangeResponse } = part as RangeStreamResponse; // the stream's iterator is untyped
-        const { header, kvs, more, count } = rangeResponse ?? whole;
-        whole.header ??= header;
-        for (const kv of kvs) whole.kvs.push(kv);
-        whole.more ||= more;
-        whole.count ||= count;
+        use(part as Uint8Array); // the stream's iterator is untyped
+        timer.refresh();
       }
     } catch (error) {
       throw toClientError(error);
+    } finally {
+      clearTimeout(timer);
     }
-    return whole;
   });
 }
 

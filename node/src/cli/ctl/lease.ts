@@ -9,12 +9,12 @@ import {
 import { exactly, type Command } from '../../terminal/commands.ts';
 import { EXIT_BAD_CONNECTION, ExitError, UsageError } from '../../terminal/errors.ts';
 import { boolFlag, type Flags } from '../../terminal/flags.ts';
-import { escapedFromBytes } from '../../base/escaped-bytes.ts';
 import { headerFields, leaseField, timeToLiveFields, type Lines } from './fields.ts';
 import { formatOf, inFormats, print, printLines, printResponse } from './format.ts';
 import { leaseIdOf } from './ids.ts';
 import { stopRequest } from './interruption.ts';
 import { headerJson } from './message-json.ts';
+import type { Printer } from './printer.ts';
 import { renew, renewals } from './renewal.ts';
 import { unaryCall, withTransport } from './session.ts';
 import { leaseText } from './simple.ts';
@@ -116,17 +116,22 @@ async function timeToLive(args: readonly string[], flags: Flags): Promise<void> 
       keys: response.keys.length > 0 ? response.keys : null,
     }),
     fields: (hex) => timeToLiveFields(response, hex),
-    simple: () => print(`${timeToLiveText(response, keys)}\n`),
+    simple: (out) => printTimeToLive(out, response, keys),
   });
 }
 
-function timeToLiveText(response: LeaseTimeToLiveResponse, withKeys: boolean): string {
+function printTimeToLive(out: Printer, response: LeaseTimeToLiveResponse, withKeys: boolean): void {
   const { id, ttl, grantedTtl, keys } = response;
   const lease = `lease ${leaseText(id)}`;
-  if (grantedTtl === 0 && ttl === -1) return `${lease} already expired`;
-  const names = keys.map(escapedFromBytes).join(' ');
-  const attached = withKeys ? `, attached keys([${names}])` : '';
-  return `${lease} granted with TTL(${grantedTtl}s), remaining(${ttl}s)${attached}`;
+  if (grantedTtl === 0 && ttl === -1) return out.ascii(`${lease} already expired\n`);
+  out.ascii(`${lease} granted with TTL(${grantedTtl}s), remaining(${ttl}s)`);
+  if (!withKeys) return out.ascii('\n');
+  out.ascii(', attached keys([');
+  keys.forEach((key, index) => {
+    if (index > 0) out.ascii(' ');
+    out.raw(key);
+  });
+  out.ascii('])\n');
 }
 
 async function list(_: readonly string[], flags: Flags): Promise<void> {

@@ -40,10 +40,11 @@ function objectFrom(type: string, decoded: unknown): JsonObject {
 
 function valueOf({ kind, type = '' }: JsonField, value: unknown): unknown {
   if (kind !== 'message') return value;
-  return Array.isArray(value) ? objectsFrom(type, value) : objectFrom(type, value);
+  const isList = Symbol.iterator in (value as object);
+  return isList ? objectsFrom(type, value as Iterable<unknown>) : objectFrom(type, value);
 }
 
-function* objectsFrom(type: string, messages: readonly unknown[]): Iterable<JsonObject> {
+function* objectsFrom(type: string, messages: Iterable<unknown>): Iterable<JsonObject> {
   for (const message of messages) yield objectFrom(type, message);
 }
 

@@ -1,11 +1,7 @@
 // -w simple: etcdctl's default format, with keys and values on separate lines.
 import type { KeyValue } from '../../wire/gen/kv.ts';
-import type {
-  DeleteRangeResponse,
-  PutResponse,
-  RangeResponse,
-  TxnResponse,
-} from '../../wire/gen/rpc.ts';
+import type { DeleteRangeResponse, PutResponse, TxnResponse } from '../../wire/gen/rpc.ts';
+import type { LazyRange } from './lazy-range.ts';
 import type { Printer } from './printer.ts';
 
 export function printKeyValue(
@@ -25,7 +21,7 @@ function printLine(out: Printer, bytes: Uint8Array, hex: boolean): void {
 
 export function printRange(
   out: Printer,
-  { kvs }: RangeResponse,
+  { kvs }: LazyRange,
   hex: boolean,
   valueOnly = false,
 ): void {

@@ -4,7 +4,9 @@ import { printable } from '../../base/printable.ts';
 import { textFromUtf8, utf8FromText } from '../../base/text.ts';
 import { JsonWriter } from './json-writer.ts';
 
-const PLAIN_NAME = /^[\w-]*$/;
+/** Field names, with their quotes and colon. Some names are users' text, hence the limit. */
+const labels = new Map<string, Uint8Array>();
+const MAX_LABELS = 256;
 
 export function jsonText(value: unknown): string {
   const writer = new JsonWriter(new Uint8Array(256));
@@ -41,16 +43,18 @@ function writeObject(writer: JsonWriter, object: Record<string, unknown>): void 
     const field = object[name];
     if (field === undefined) continue;
     writer.ascii(before);
-    writeName(writer, name);
+    writer.raw(labelOf(name));
     writeGoJson(writer, field);
     before = ',';
   }
   writer.ascii(before === '{' ? '{}' : '}');
 }
 
-function writeName(writer: JsonWriter, name: string): void {
-  if (!PLAIN_NAME.test(name)) return writer.raw(utf8FromText(`${JSON.stringify(name)}:`));
-  writer.ascii('"');
-  writer.ascii(name);
-  writer.ascii('":');
+function labelOf(name: string): Uint8Array {
+  let label = labels.get(name);
+  if (label === undefined) {
+    label = utf8FromText(`${JSON.stringify(name)}:`);
+    if (labels.size < MAX_LABELS) labels.set(name, label);
+  }
+  return label;
 }
