@@ -2,20 +2,13 @@
  * `npm run bench` runs etcd and Binnacle under the same load on the same machine. Only the ratios
  * within a round are meaningful, because machine speed varies (docs/design/performance.md).
  */
-import { isDeepStrictEqual } from 'node:util';
 import { removeScratchDirectories } from '../support/paths.ts';
 import { failureWorkloads } from './failures/all.ts';
 import { noFaultInjection } from './failures/faults.ts';
 import { growthCells } from './growth/check.ts';
 import { buildGenerators } from './lib/generator.ts';
 import { chosen, parseOptions, type Options } from './lib/options.ts';
-import {
-  checkCommitted,
-  currentProvenance,
-  isSameCode,
-  startingResults,
-  withMeasured,
-} from './lib/provenance.ts';
+import { currentProvenance, isSameCode, startingResults } from './lib/provenance.ts';
 import { readResults, writeResults } from './lib/results.ts';
 import { Session, type SessionOptions } from './lib/session.ts';
 import { openTurn } from './lib/stage.ts';
@@ -66,53 +59,31 @@ async function publish(options: Options): Promise<void> {
   const stored = readResults();
   const { commit } = options.shouldResume && isSameCode(stored.commit) ? stored : now;
   const start = startingResults({ ...now, commit }, stored, options);
-  const workloads = publishedWorkloads(allWorkloads(), options.isMainOnly);
-  const reason = options.isMainOnly ? 'use --failures' : noFaultInjection();
+  const workloads = publishedWorkloads(allWorkloads());
+  const reason = noFaultInjection();
   if (reason === undefined) workloads.push(...failureWorkloads());
   else log(`skipped the failure table: ${reason}`);
   const rows = await measure(chosen(workloads, options), options, {
-    earlier: start.rows.filter(({ origin }) => origin === undefined),
-    save: (all) => writeResults(withMeasured(start, all)),
+    earlier: start.rows,
+    save: (all) => writeResults({ ...start, rows: all }),
   });
   console.log(`\n${asText(resultCells(rows))}\n`);
   log('wrote test/bench/results and README.md. --resume repeats what failed or was skipped');
 }
 
-/** Adds rows to the stored results. If those are from another run, the new rows name their own. */
-async function publishRows(workloads: readonly Workload[], options: Options): Promise<Row[]> {
-  const now = currentProvenance(options.scale);
-  const stored = readResults();
-  checkCommitted(now, options);
-  const origin = isDeepStrictEqual({ ...stored, ...now }, stored) ? {} : { origin: now };
-  const rows = await measure(chosen(workloads, options), options, {
-    save: (all) =>
-      writeResults(
-        withMeasured(
-          stored,
-          all.map((row) => ({ ...row, ...origin })),
-        ),
-      ),
-  });
-  log('wrote test/bench/results and README.md');
-  return rows;
-}
-
-async function publishFailures(options: Options): Promise<void> {
-  console.log(`\n${asText(failureCells(await publishRows(failureWorkloads(), options)))}`);
-}
-
-async function compareFailures(options: Options, commit: string): Promise<void> {
-  const binary = await baselineBinary(commit);
+/** @param commit takes the place of etcd */
+async function measureFailures(options: Options, commit: string | undefined): Promise<void> {
+  const other = commit === undefined ? {} : { binary: await baselineBinary(commit) };
   const rows = await measure(chosen(failureWorkloads(), options), options, {
     open: (stage, server) =>
       openTurn(stage, server, {
         scale: options.scale,
         breaksIn: true,
-        ...(server === 'etcd' && { binary }),
+        ...(server === 'etcd' && other),
       }),
   });
-  const cells = failureCells(rows).map((row) => row.map((cell) => cell.replace('etcd', commit)));
-  console.log(`\n${asText(cells)}`);
+  const named = (cell: string): string => cell.replace('etcd', commit ?? 'etcd');
+  console.log(`\n${asText(failureCells(rows).map((row) => row.map(named)))}`);
 }
 
 async function measureSelection(workloads: readonly Workload[], options: Options): Promise<void> {
@@ -137,12 +108,7 @@ async function main(options: Options): Promise<void> {
   } else if (options.isReport) {
     writeResults(readResults());
   } else if (options.isFailuresOnly) {
-    const { against } = options;
-    await (against === undefined ? publishFailures(options) : compareFailures(options, against));
-  } else if (options.isUpdate) {
-    await buildGenerators(['versitygw']);
-    const rows = await publishRows(publishedWorkloads(allWorkloads()), options);
-    console.log(`\n${asText(resultCells(rows))}`);
+    await measureFailures(options, options.against);
   } else if (options.isRecovery) {
     for (const benchmark of RECOVERY_BENCHMARKS)
       console.log(`\n${asText(await benchmark(options.scale))}`);

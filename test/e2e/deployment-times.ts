@@ -3,7 +3,6 @@
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { VERSION } from '../../node/src/cluster-config/version.ts';
-import { median } from '../bench/lib/statistics.ts';
 import { imageTag } from './cluster/images.ts';
 import { NODES, onNode, prepareCluster, teardown } from './cluster/kind.ts';
 import { Namespace } from './cluster/namespace.ts';
@@ -19,6 +18,9 @@ const UPDATES: Record<string, [key: string, value: string]> = {
   'Scale from three to five members': ['members', '5'],
   'Rotate the CA of five members': ['tls.caGeneration', '2'],
 };
+
+const median = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[SAMPLES >> 1]!;
 
 /** @returns the seconds of each update of a new stack */
 async function timeStack(version: Version): Promise<number[]> {

@@ -43,6 +43,7 @@ export function controlPlaneWorkloads(): Workload[] {
     const steady = SIZES.map(({ label, nodes, warmUpSeconds, seconds }): Workload => ({
       ...common,
       name: `apiserver-${label}-${members}m`,
+      isLong: members === 1,
       prepare: async (cluster, scale) => {
         checkSuccess(await loads.get(cluster)!.run(nodes, warmUpSeconds * scale));
       },

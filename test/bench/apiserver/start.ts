@@ -33,6 +33,7 @@ export function apiServerStartWorkloads(): Workload[] {
     members: 1,
     tls: true,
     short: false,
+    isLong: true,
     setup,
     prepare: restart,
     run: (cluster, scale) => measureStart(cluster, objectsAt(scale), isStream),

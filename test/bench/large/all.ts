@@ -42,7 +42,7 @@ export function largeWorkloads(): Workload[] {
 /** Defragmentation comes first, so that each server then reads pages that it wrote itself. */
 function copying(): Record<string, Steps> {
   return {
-    defragmentation: { ...underPuts('defragment'), isLong: true },
+    defragmentation: underPuts('defragment'),
     hashkv: underPuts('hash'),
     'snapshot-save': snapshotSave(puts(20)),
     'backup-job': backupJob(puts(20)),
@@ -61,6 +61,7 @@ function workloadsOn(
     members: 1,
     tls: false,
     short: false,
+    isLong: true,
     dataset,
     ...steps,
   }));
@@ -87,7 +88,6 @@ function join(putsPerSecond: number): Steps {
   let load: SteadyLoad | undefined;
   let leave: (() => Promise<void>) | undefined;
   return {
-    isLong: true,
     prepare: async (cluster) => {
       load = await SteadyLoad.connect(cluster, puts(putsPerSecond));
     },

@@ -8,7 +8,7 @@ import { LONG_TIMEOUT_MS } from '../lib/generator.ts';
 import type { Cluster, Workload } from '../lib/workload.ts';
 import { SteadyLoad } from '../special/run-load.ts';
 
-export type Steps = Pick<Workload, 'prepare' | 'run' | 'finish' | 'isLong'>;
+export type Steps = Pick<Workload, 'prepare' | 'run' | 'finish'>;
 
 /** `etcdctl snapshot save` writes to the member's disk. */
 export function snapshotSave(puts: readonly string[]): Steps {
@@ -41,7 +41,6 @@ function intoDirectory(
 ): Steps {
   let prepared: { load: SteadyLoad; directory: string } | undefined;
   return {
-    isLong: true,
     prepare: async (cluster) => {
       const load = await SteadyLoad.connect(cluster, puts);
       prepared = { load, directory: scratchDirectory('bench-copy') };

@@ -38,9 +38,14 @@ test('workloads are chosen by the beginning of the name, by group, members, TLS 
 });
 
 test('only a run without a selection is published, and has a time limit', () => {
-  expect(parseOptions(['--rounds', '5'])).toMatchObject({ isSelection: false, minutes: 60 });
-  expect(parseOptions(['--main'])).toMatchObject({ isSelection: false, minutes: 20, rounds: 2 });
-  for (const args of [['--short'], ['--only', 'put'], ['--members', '1'], ['--tls', 'on']]) {
+  expect(parseOptions(['--rounds', '5'])).toMatchObject({ isSelection: false, minutes: 120 });
+  for (const args of [
+    ['--short'],
+    ['--failures'],
+    ['--only', 'put'],
+    ['--members', '1'],
+    ['--tls', 'on'],
+  ]) {
     expect(parseOptions(args)).toMatchObject({ isSelection: true, minutes: Infinity });
   }
 });
@@ -58,7 +63,7 @@ test.each([
   [['--short=1'], /'--short' does not take an argument/],
   [['--resume', '--members', '1'], /--resume accepts no selection except --only/],
   [['--resume', '--restart'], /cannot be combined/],
-  [['--main', '--short'], /--main cannot be combined with a selection/],
+  [['--failures', '--short'], /cannot be combined/],
   [['--short', '--rounds=2'], /--short chooses its own rounds/],
   [['--against=HEAD'], /--against requires --short/],
 ])('%j is an error that names the options', (args, message) => {

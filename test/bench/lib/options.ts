@@ -7,21 +7,15 @@ export const USAGE = `npm run bench -- [OPTION...]
 Without a selection, measures the published workloads, and writes test/bench/results and the
 figures in README.md. The apiserver workloads run $KUBE_APISERVER, or kube-apiserver from PATH.
 
-  --main             measure only the main workloads, in two rounds and at most 20 minutes. The
-                     other results are kept, with the commit that they were measured on
-  --failures         measure only the failure table, or the rows that --only names, and keep the
-                     other results. Requires root, gcc, strace and iptables
-  --update           measure only the published workloads that --only names, and keep the other
-                     results
   --resume           measure only what the stored results lack, or what failed; --only limits that
                      further. Since their commit, only documentation and test/ may have changed.
                      After you change what a workload does, use --restart instead
   --restart          discard the results of this commit
   --allow-dirty      accept uncommitted changes, and list them in the results
-  --minutes N        skip rounds that would end after N minutes (60; no limit for a selection).
+  --minutes N        skip rounds that would end after N minutes (120; no limit for a selection).
                      The last 40% of that time are reserved for the large databases
   --rounds N         how often both servers are measured (3)
-  --long-rounds N    the same for failures, and for the slowest workloads on large databases (1)
+  --long-rounds N    the same for workloads that take minutes, such as failures (1)
   --scale X          multiply operations, durations and data sizes by X (1)
 
 A selection from all workloads is only printed:
@@ -30,6 +24,8 @@ A selection from all workloads is only printed:
   --members 1,3      clusters of this size
   --tls off,on       without TLS, with mutual TLS
   --clients 1,100    workloads with this many clients
+  --failures         the failure table, or the rows that --only names. Requires root, gcc, strace
+                     and iptables
   --short            the regression check: fails if CPU per request is higher than in a release
   --against COMMIT   with --short: compare with this commit instead. With --failures: print the
                      table with this commit in place of etcd
@@ -43,9 +39,7 @@ Other modes:
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean', default: false } as const;
 const FLAGS = {
-  main: flag,
   failures: flag,
-  update: flag,
   resume: flag,
   restart: flag,
   'allow-dirty': flag,
@@ -64,8 +58,7 @@ const FLAGS = {
   list: flag,
 } as const;
 
-const FULL_RUN_MINUTES = 60;
-const MAIN_RUN_MINUTES = 20;
+const FULL_RUN_MINUTES = 120;
 
 export type Options = ReturnType<typeof optionsOf>;
 
@@ -80,26 +73,20 @@ export function parseOptions(args: readonly string[]): Options {
 
 function optionsOf(args: readonly string[]) {
   const { values } = parseArgs({ args: [...args], options: FLAGS });
-  const { only, members, tls, clients, short, against, resume, restart, minutes, main } = values;
-  const filters = [resume || values.update ? undefined : only, members, tls, clients];
-  const isSelection = short || filters.some((each) => each !== undefined);
+  const { only, members, tls, clients, short, against, resume, restart, minutes } = values;
+  const filters = [resume ? undefined : only, members, tls, clients];
+  const isSelection = short || values.failures || filters.some((each) => each !== undefined);
   if (resume && restart) throw new Error('--resume and --restart cannot be combined');
   if (resume && isSelection) throw new Error('--resume accepts no selection except --only');
-  if (main && isSelection) throw new Error('--main cannot be combined with a selection');
-  if (values.failures && (main || short || resume || restart))
-    throw new Error('--failures cannot be combined with --main, --short, --resume or --restart');
-  if (values.update && (only === undefined || isSelection || main || resume || restart))
-    throw new Error('--update requires --only, and accepts no other selection or mode');
+  if (values.failures && short) throw new Error('--failures and --short cannot be combined');
   if (against !== undefined && !short && !values.failures)
     throw new Error('--against requires --short or --failures');
   if (short && (values.rounds ?? minutes) !== undefined)
     throw new Error('--short chooses its own rounds: omit --rounds and --minutes');
-  const defaultMinutes = isSelection ? Infinity : main ? MAIN_RUN_MINUTES : FULL_RUN_MINUTES;
+  const defaultMinutes = isSelection ? Infinity : FULL_RUN_MINUTES;
   return {
     isSelection,
-    isMainOnly: main,
     isFailuresOnly: values.failures,
-    isUpdate: values.update,
     isShort: short,
     against,
     shouldResume: resume,
@@ -109,7 +96,7 @@ function optionsOf(args: readonly string[]) {
     isReport: values.report,
     isList: values.list,
     minutes: minutes === undefined ? defaultMinutes : positive('--minutes', minutes),
-    rounds: wholeNumber('--rounds', values.rounds ?? (main ? '2' : '3')),
+    rounds: wholeNumber('--rounds', values.rounds ?? '3'),
     longRounds: wholeNumber('--long-rounds', values['long-rounds'] ?? '1'),
     scale: positive('--scale', values.scale ?? '1'),
     only: only?.split(',') ?? [],

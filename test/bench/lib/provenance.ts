@@ -5,7 +5,6 @@ import { apiServerVersion } from '../apiserver/api-server.ts';
 import { oracle, repositoryDirectory, serverBinary } from '../../support/paths.ts';
 import type { Options } from './options.ts';
 import type { Results } from './results.ts';
-import type { Row } from './table.ts';
 
 export interface Provenance {
   readonly commit: string;
@@ -57,7 +56,7 @@ export function isSameCode(commit: string, directory = repositoryDirectory): boo
   return status === 0 && stdout.split('\n').every((path) => path === '' || NOT_MEASURED.test(path));
 }
 
-export function checkCommitted(now: Provenance, options: Pick<Options, 'allowsDirty'>): void {
+function checkCommitted(now: Provenance, options: Pick<Options, 'allowsDirty'>): void {
   if (now.uncommitted.length > 0 && !options.allowsDirty) {
     const files = now.uncommitted.join(', ');
     throw new Error(`there are uncommitted changes in ${files}. Commit them, or use --allow-dirty`);
@@ -71,19 +70,14 @@ export function checkCommitted(now: Provenance, options: Pick<Options, 'allowsDi
 export function startingResults(
   now: Provenance,
   stored: Results,
-  options: Pick<Options, 'allowsDirty' | 'shouldResume' | 'shouldRestart' | 'isMainOnly'>,
+  options: Pick<Options, 'allowsDirty' | 'shouldResume' | 'shouldRestart'>,
 ): Results {
   checkCommitted(now, options);
   const difference = (['commit', 'scale', 'machine'] as const).find(
     (name) => now[name] !== stored[name],
   );
   if (!options.shouldResume) {
-    const { rows, ...origin } = stored;
-    const kept =
-      options.isMainOnly || difference !== undefined
-        ? rows.map((row) => ({ origin, ...row }))
-        : rows.filter((row) => row.origin !== undefined);
-    if (difference !== undefined || options.shouldRestart) return { ...now, rows: kept };
+    if (difference !== undefined || options.shouldRestart) return { ...now, rows: [] };
     throw new Error('this commit already has results. Use --resume, or --restart to discard them');
   }
   if (difference !== undefined) {
@@ -91,10 +85,4 @@ export function startingResults(
     throw new Error(`cannot resume: the ${difference} of the stored results is ${values}`);
   }
   return { ...stored, uncommitted: [...new Set([...stored.uncommitted, ...now.uncommitted])] };
-}
-
-/** A workload keeps the rounds of an earlier run until this run has measured it. */
-export function withMeasured(start: Results, measured: readonly Row[]): Results {
-  const names = new Set(measured.map(({ name }) => name));
-  return { ...start, rows: [...measured, ...start.rows.filter(({ name }) => !names.has(name))] };
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { page } from '../report/page.ts';
 import { withFigures } from '../report/readme.ts';
-import { isSameCode, startingResults, withMeasured } from './provenance.ts';
+import { isSameCode, startingResults } from './provenance.ts';
 import { jsonOf, pageFile, readmeFile, readResults, type Results } from './results.ts';
 
 const HINT = 'run `npm run bench -- --report`';
@@ -52,36 +52,16 @@ test('a stored figure has six digits, and is omitted if it is not a number', () 
 
 const start = (now: Partial<Results>, ...flags: string[]): Results =>
   startingResults({ ...stored, ...now }, stored, {
-    isMainOnly: flags.includes('main'),
     allowsDirty: flags.includes('dirty'),
     shouldResume: flags.includes('resume'),
     shouldRestart: flags.includes('restart'),
   });
 
 test('results of the same commit are only discarded on request', () => {
-  expect(start({ commit: 'def' }).rows).toMatchObject([{ name: 'a', origin: { commit: 'abc' } }]);
+  expect(start({ commit: 'def' }).rows).toEqual([]);
   expect(() => start({})).toThrow('already has results');
   expect(start({}, 'restart').rows).toEqual([]);
   expect(start({ date: '2026-01-02' }, 'resume')).toEqual(stored);
-});
-
-test('a run of the main workloads keeps the others, with the run that measured them', () => {
-  const { rows, ...origin } = stored;
-  const second = withMeasured(start({ commit: 'def' }, 'main'), [{ name: 'b', rounds: [] }]);
-  expect(second.rows).toEqual([
-    { name: 'b', rounds: [] },
-    { ...rows[0], origin },
-  ]);
-  const options = { allowsDirty: false, shouldResume: false, shouldRestart: false };
-  const third = startingResults({ ...origin, commit: 'ghi' }, second, {
-    ...options,
-    isMainOnly: true,
-  });
-  expect(third.rows.map((row) => row.origin?.commit)).toEqual(['def', 'abc']);
-  expect(withMeasured(third, rows).rows.map((row) => row.origin?.commit)).toEqual([
-    undefined,
-    'def',
-  ]);
 });
 
 test.each([{ commit: 'def' }, { scale: 0.1 }, { machine: 'other' }])(

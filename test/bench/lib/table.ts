@@ -1,13 +1,10 @@
 /** Formats results for a terminal and as Markdown. */
-import type { Provenance } from './provenance.ts';
 import { compare, throughputLimit, type Round } from './statistics.ts';
 
 /** One workload's results, from lib/session.ts or results/latest.json. */
 export interface Row {
   readonly name: string;
   readonly rounds: readonly Round[];
-  /** The earlier run that measured this, if the latest one did not. */
-  readonly origin?: Provenance;
 }
 
 interface Column {

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import type { Provenance } from '../lib/provenance.ts';
 import { FAILED, type Figures } from '../lib/statistics.ts';
 import { failureCells, failureSection } from './failures.ts';
 
@@ -20,15 +19,6 @@ test('the text says how many rounds the figures are from', () => {
   const thrice = { ...once, rounds: [...once.rounds, ...once.rounds, ...once.rounds] };
   expect(failureSection([once])[1]).toContain('in a single round');
   expect(failureSection([thrice])[1]).toContain('the median of 3 rounds');
-});
-
-test('rows of an earlier run have their own table', () => {
-  const earlier = { ...row(GOOD), origin: { commit: '0123456789ab' } as Provenance };
-  expect(failureSection([earlier, row(GOOD, 'failure-all-leader-killed')]).slice(3)).toEqual([
-    expect.not.stringContaining('01234567'),
-    'Measured on another commit:',
-    expect.stringContaining('01234567'),
-  ]);
 });
 
 test('nothing is shown that was not measured', () => {

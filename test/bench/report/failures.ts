@@ -2,9 +2,9 @@
 import { FAILURE_CASES, type FailureCase } from '../failures/cases.ts';
 import { SLOW_MS } from '../failures/load.ts';
 import { hasFailed, median } from '../lib/statistics.ts';
-import type { Row } from '../lib/table.ts';
+import { asMarkdown, type Row } from '../lib/table.ts';
 import type { Server } from '../lib/workload.ts';
-import { tablesByRun, withUnit } from './finding.ts';
+import { withUnit } from './finding.ts';
 
 const SERVERS = ['ours', 'etcd'] as const;
 const HEAD = ['Fault', 'Endpoints', 'Binnacle', 'etcd'];
@@ -41,7 +41,7 @@ function cellsOf({ title, endpoints }: FailureCase, row: Row): string[] {
       return texts.join(' / ');
     });
   return [
-    row.origin === undefined ? title : `${title} (${row.origin.commit.slice(0, 8)})`,
+    title,
     endpoints,
     ...pairs('failedRequests', 'slowRequests'),
     ...pairs('eventDelayMs', 'brokenWatches'),
@@ -58,6 +58,6 @@ export function failureSection(rows: readonly Row[]): string[] {
     '## When one member fails',
     summaryOf(rows),
     details.join('\n'),
-    ...tablesByRun(rows, failureCells),
+    asMarkdown(failureCells(rows), 2),
   ];
 }

@@ -1,14 +1,12 @@
 /** One published figure of one workload, on both servers. */
 import { compare, median, type Comparison, type Round } from '../lib/statistics.ts';
-import { asMarkdown, number, type Row } from '../lib/table.ts';
+import { number, type Row } from '../lib/table.ts';
 import type { Server } from '../lib/workload.ts';
-import { ENTRIES, type Entry, type Measure } from './published.ts';
+import type { Entry, Measure } from './entries.ts';
+import { ENTRIES } from './published.ts';
 
 export interface Finding {
   readonly entry: Entry;
-  /** The entry's title, followed by the commit if an earlier run measured it. */
-  readonly title: string;
-  readonly origin: Row['origin'];
   readonly measure: Measure;
   /** The rounds in which both servers have the figure. */
   readonly rounds: readonly Round[];
@@ -26,7 +24,7 @@ export function findingOf(rows: readonly Row[], name: string, figure: string): F
   const measure = entry?.measures.find((each) => each.figure === figure);
   if (entry === undefined || measure === undefined)
     throw new Error(`${figure} of ${name} is not published`);
-  const { rounds: all = [], origin } = rows.find((row) => row.name === name) ?? {};
+  const all = rows.find((row) => row.name === name)?.rounds ?? [];
   const comparison = compare(all, figure);
   const medianOf = (server: Server): number =>
     comparison?.[server] ?? median(all.flatMap((round) => round[server][figure] ?? []));
@@ -34,8 +32,6 @@ export function findingOf(rows: readonly Row[], name: string, figure: string): F
     figure === 'actionMs' && all.some((round) => round[server]['timedOut'] === 1);
   return {
     entry,
-    title: origin === undefined ? entry.title : `${entry.title} (${origin.commit.slice(0, 8)})`,
-    origin,
     measure,
     rounds: all.filter(({ ours, etcd }) => figure in ours && figure in etcd),
     comparison: comparison && { ...comparison, ratio: ratioAsShown(figure, comparison) },
@@ -54,22 +50,6 @@ export function findingsOf(rows: readonly Row[], entries: readonly Entry[]): Fin
   return entries.flatMap(({ name, measures }) =>
     measures.map(({ figure }) => findingOf(rows, name, figure)),
   );
-}
-
-/**
- * One table for the latest run, and another for what earlier runs measured.
- * @param cellsOf returns the head, followed by the lines
- */
-export function tablesByRun<T extends { readonly origin?: Row['origin'] }>(
-  items: readonly T[],
-  cellsOf: (items: readonly T[]) => string[][],
-): string[] {
-  const latest = cellsOf(items.filter(({ origin }) => origin === undefined));
-  const earlier = cellsOf(items.filter(({ origin }) => origin !== undefined));
-  return [
-    ...(latest.length > 1 ? [asMarkdown(latest, 2)] : []),
-    ...(earlier.length > 1 ? ['Measured on another commit:', asMarkdown(earlier, 2)] : []),
-  ];
 }
 
 /** The cells Binnacle, etcd and Ratio. */

@@ -65,19 +65,6 @@ test('the page and the README warn about a scaled or uncommitted run', () => {
     expect(text).toMatch(/0\.1 times the stated sizes.*uncommitted changes to a\.ts/s);
 });
 
-test('a workload from an earlier run names its commit', () => {
-  const { rows: _, ...origin } = { ...resultsOf(), commit: '0123456789ab', date: '2025-05-05' };
-  const results = resultsOf(
-    { ...row('apiserver-failover-3m', { gapMs: 1 }, { gapMs: 2 }), origin },
-    row('idle-1m-plain', { residentBytes: 1 }, { residentBytes: 2 }),
-  );
-  for (const text of [page(results), withFigures(readFileSync(readmeFile, 'utf8'), results)]) {
-    expect(text).toContain('| 500 nodes, leader killed (01234567) | Longest gap');
-    expect(text).toContain('| Idle member with 1,000 keys | Resident');
-    expect(text).toContain('Workloads marked 01234567 are from a run on 2025-05-05');
-  }
-});
-
 test('the README follows the results, and needs its markers', () => {
   const readme = readFileSync(readmeFile, 'utf8');
   const results = resultsOf(row('apiserver-failover-3m', { gapMs: 123 }, { gapMs: 246 }));

@@ -2,10 +2,11 @@
 import type { Provenance } from '../lib/provenance.ts';
 import type { Results } from '../lib/results.ts';
 import { compare, hasFailed, isMeasured } from '../lib/statistics.ts';
-import type { Row } from '../lib/table.ts';
+import { asMarkdown, type Row } from '../lib/table.ts';
 import { failureSection } from './failures.ts';
-import { findingsOf, shortRatio, tablesByRun, valueCells, type Finding } from './finding.ts';
-import { ENTRIES, SECTIONS, type Entry } from './published.ts';
+import { findingsOf, shortRatio, valueCells, type Finding } from './finding.ts';
+import type { Entry } from './entries.ts';
+import { ENTRIES, SECTIONS } from './published.ts';
 
 /** Smaller differences count as a tie. */
 const MARGIN = 1.05;
@@ -25,10 +26,7 @@ export function page(results: Results): string {
     ...SECTIONS.flatMap(({ title, text, entries }) => [
       `## ${title}`,
       text,
-      ...tablesByRun(findingsOf(rows, entries), (some) => [
-        [...HEAD, 'Range', 'Rounds'],
-        ...some.map(detailCells),
-      ]),
+      asMarkdown([[...HEAD, 'Range', 'Rounds'], ...findingsOf(rows, entries).map(detailCells)], 2),
     ]),
   ];
   return `${paragraphs.join('\n\n')}\n`;
@@ -42,19 +40,6 @@ export function warningsOf({ scale, uncommitted }: Provenance): string[] {
       ? []
       : [`**This run included uncommitted changes to ${uncommitted.join(', ')}.**`]),
   ];
-}
-
-/** Describes the earlier runs that measured some of these rows. */
-export function originsOf(rows: readonly Row[]): string[] {
-  const notes = rows.flatMap(({ origin }) => {
-    if (origin === undefined) return [];
-    const { commit, date, machine, versions } = origin;
-    const apiServer = versions.kubernetes ? `, kube-apiserver ${versions.kubernetes}` : '';
-    const run = `Binnacle ${versions.binnacle} at that commit${apiServer} and etcd ${versions.etcd}, on ${machine}`;
-    const note = `Workloads marked ${commit.slice(0, 8)} are from a run on ${date}:\n${run}.`;
-    return [[note, ...warningsOf(origin)].join('\n')];
-  });
-  return [...new Set(notes)];
 }
 
 function introduction({ commit, date, machine, versions, rows }: Results): string[] {
@@ -87,7 +72,6 @@ function introduction({ commit, date, machine, versions, rows }: Results): strin
         ? []
         : [`- **Not compared:** ${missing.map(({ title }) => title).join('; ')}`]),
     ].join('\n'),
-    ...originsOf(rows),
     [
       'Each figure is the median of the rounds. The ratio is Binnacle’s figure divided by etcd’s. The range is the lowest and the highest ratio',
       'within one round.',
@@ -127,12 +111,12 @@ function etcdWins(findings: readonly Finding[]): string[] {
   if (wins.length === 0) return [summary];
   return [
     `${summary} These are etcd’s, starting with the largest difference:`,
-    ...tablesByRun(wins, (some) => [HEAD, ...some.map(findingCells)]),
+    asMarkdown([HEAD, ...wins.map(findingCells)], 2),
   ];
 }
 
 export function findingCells(finding: Finding): string[] {
-  return [finding.title, finding.measure.label, ...valueCells(finding)];
+  return [finding.entry.title, finding.measure.label, ...valueCells(finding)];
 }
 
 function detailCells(finding: Finding): string[] {
@@ -141,7 +125,7 @@ function detailCells(finding: Finding): string[] {
   const hasRange = ratios.length > 1 && measure.better !== undefined;
   const range = [Math.min(...ratios), Math.max(...ratios)].map(shortRatio).join(' to ');
   return [
-    measure === entry.measures[0] ? finding.title : '',
+    measure === entry.measures[0] ? entry.title : '',
     measure.label,
     ...valueCells(finding),
     hasRange ? range : '–',

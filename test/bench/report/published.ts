@@ -1,73 +1,27 @@
 /** The workloads that a full run measures, in their order, and the figures that it publishes. */
 import type { Workload } from '../lib/workload.ts';
-
-export interface Measure {
-  /** The name of the figure, which ends with its unit. */
-  readonly figure: string;
-  readonly label: string;
-  /** Undefined for a figure that only gives context. */
-  readonly better?: 'lower' | 'higher';
-}
-
-export interface Entry {
-  /** The name of the workload. */
-  readonly name: string;
-  readonly title: string;
-  readonly measures: readonly Measure[];
-}
-
-interface Section {
-  readonly title: string;
-  readonly text: string;
-  readonly entries: readonly Entry[];
-}
-
-const lower = (figure: string, label: string): Measure => ({ figure, label, better: 'lower' });
-const higher = (figure: string, label: string): Measure => ({ figure, label, better: 'higher' });
-const entry = (name: string, title: string, ...measures: Measure[]): Entry => ({
-  name,
-  title,
-  measures,
-});
-
-const p99 = lower('p99Ms', 'p99 latency');
-const cpu = lower('cpuUs', 'CPU per request');
-const peak = lower('peakBytes', 'Peak memory');
-const anonymous = lower('anonymousBytes', 'Anonymous memory');
-const duration = lower('actionMs', 'Duration');
-const slowestPut = lower('longestStallMs', 'Slowest put');
-const start = lower('startMs', 'Time to the first read');
-const REQUESTS = [higher('perSecond', 'Requests per second'), p99, cpu];
-const FLOOD = [
-  lower('calmP99Ms', 'p99 latency before the flood'),
-  lower('p99Ms', 'p99 latency during the flood'),
-  higher('floodPerSecond', 'Flood requests per second'),
-];
-
-const STORE = [lower('cpuMillicores', 'CPU'), lower('residentBytes', 'Resident memory')];
-const WRITES = [
-  ...STORE,
-  lower('p50Ms', 'Median write latency'),
-  lower('p99Ms', 'p99 write latency'),
-];
-const LOADING = [
-  lower('storeCpuUs', 'CPU'),
+import {
+  lower,
+  higher,
+  entry,
+  p99,
+  cpu,
   peak,
-  lower('peakAnonymousBytes', 'Peak anonymous memory'),
-  lower('startMs', 'Time until the watch cache is full'),
-];
-
-const copying = (group: string, size: string): Entry[] =>
-  Object.entries({
-    defragmentation: 'Defragmentation',
-    hashkv: 'HashKV',
-    'snapshot-save': '`etcdctl snapshot save`',
-    'backup-job': 'Backup job',
-    'join-20-puts': 'New member',
-  }).map(([name, title]) => entry(`${group}-${name}`, `${title}, ${size}`, duration, slowestPut));
-
-const bulk = (name: string, title: string): Entry =>
-  entry(`bulk-${name}-1m-plain`, title, cpu, lower('bystanderMs', 'Bystander’s slowest read'));
+  anonymous,
+  duration,
+  slowestPut,
+  start,
+  REQUESTS,
+  FLOOD,
+  STORE,
+  WRITES,
+  LOADING,
+  copying,
+  command,
+  bulk,
+  type Entry,
+  type Section,
+} from './entries.ts';
 
 export const SECTIONS: readonly Section[] = [
   {
@@ -106,11 +60,6 @@ export const SECTIONS: readonly Section[] = [
       entry('apiserver-100-nodes-1m', '100 nodes, one member', ...WRITES),
       entry('apiserver-500-nodes-1m', '500 nodes, one member', ...WRITES),
       entry('apiserver-start-range-1m', 'API server start, 100,000 objects, Range', ...LOADING),
-      entry(
-        'apiserver-start-stream-1m',
-        'API server start, 100,000 objects, RangeStream',
-        ...LOADING,
-      ),
     ],
   },
   {
@@ -220,6 +169,29 @@ export const SECTIONS: readonly Section[] = [
     ],
   },
   {
+    title: 'Commands',
+    text: [
+      '`binnacle ctl` and `binnacle util` are compared with etcdctl and etcdutl. The figures are the command’s own CPU time. Except for the first three rows, the member or',
+      'the snapshot has 100,000 values of 700 bytes. The start is the time of the same tool’s `get` of one key, or of its `version`.',
+    ].join('\n'),
+    entries: [
+      entry('ctl-get-1m-plain', '`ctl get` of one key', lower('clientCpuUs', 'CPU')),
+      entry(
+        'ctl-health-1m-mtls',
+        '`ctl endpoint health` with mutual TLS',
+        lower('clientCpuUs', 'CPU'),
+      ),
+      entry('command-version-1m-plain', '`util version`', lower('clientCpuUs', 'CPU')),
+      command('get', 'ctl get --prefix'),
+      command('get-hex', 'ctl get --prefix --hex'),
+      command('get-fields', 'ctl get --prefix -w fields'),
+      command('get-json', 'ctl get --prefix -w json'),
+      command('get-keys-json', 'ctl get --prefix --keys-only -w json'),
+      command('snapshot-status', 'util snapshot status'),
+      command('hashkv', 'util hashkv'),
+    ],
+  },
+  {
     title: 'Footprint',
     text: 'The members have just started. The idle member is measured 45 s after its last write. The first puts come from 1,000 clients over mutual TLS.',
     entries: [
@@ -228,12 +200,6 @@ export const SECTIONS: readonly Section[] = [
         'Idle member with 1,000 keys',
         lower('residentBytes', 'Resident memory'),
         anonymous,
-      ),
-      entry('ctl-get-1m-plain', '`binnacle ctl get` or `etcdctl get`', lower('clientCpuUs', 'CPU')),
-      entry(
-        'ctl-health-1m-mtls',
-        '`endpoint health` probe with mutual TLS',
-        lower('clientCpuUs', 'CPU'),
       ),
       entry('first-puts-3m-mtls-1000c', 'First 60,000 puts, three members', ...REQUESTS),
     ],
@@ -271,8 +237,6 @@ export const SECTIONS: readonly Section[] = [
     text: [
       'One member without TLS has 1,000,000 values of 10 kB. Except during restarts, it receives 20 puts per second unless another rate is given. The compaction',
       'follows 200,000 overwrites of random keys. Before a restart, the member’s files are evicted from the page cache.',
-      '',
-      'The backup job is `binnacle backup run` for both servers. It copies the database to a local S3 server, restores it into a temporary member and compares it with the source.',
     ].join('\n'),
     entries: [
       entry(
@@ -282,7 +246,7 @@ export const SECTIONS: readonly Section[] = [
         slowestPut,
         anonymous,
       ),
-      ...copying('large', '10 GB'),
+      ...copying('large', '10 GB', 'defragmentation', 'hashkv', 'snapshot-save'),
       entry('large-join-5mb', 'New member at 5 MB/s of puts, 10 GB', duration, slowestPut),
       entry('large-restart-sigkill', 'Restart after `kill -9`, 10 GB', start),
       entry('large-restart-sigterm', 'Restart after SIGTERM, 10 GB', start, anonymous),
@@ -290,30 +254,29 @@ export const SECTIONS: readonly Section[] = [
   },
   {
     title: 'Copying 3 GB',
-    text: 'As for the large database, with 300,000 values of 10 kB or 3,000,000 values of 1 kB.',
+    text: [
+      'As for the large database, with 300,000 values of 10 kB or 3,000,000 values of 1 kB.',
+      '',
+      'The backup job is `binnacle backup run` for both servers. It copies the database to a local S3 server, restores it into a temporary member and compares it with the source.',
+    ].join('\n'),
     entries: [
-      ...copying('3gb-10kb', '3 GB of 10 kB values'),
-      ...copying('3gb-1kb', '3 GB of 1 kB values'),
+      ...copying('3gb-10kb', '3 GB of 10 kB values', 'defragmentation', 'hashkv', 'snapshot-save'),
+      ...copying(
+        '3gb-1kb',
+        '3 GB of 1 kB values',
+        'defragmentation',
+        'hashkv',
+        'backup-job',
+        'join-20-puts',
+      ),
     ],
   },
 ];
 
 export const ENTRIES: readonly Entry[] = SECTIONS.flatMap(({ entries }) => entries);
 
-/** The name prefixes of the workloads that `--main` measures. */
-const MAIN = [
-  'apiserver-',
-  'kubernetes-profile-',
-  'kubernetes-capacity-',
-  'idle-',
-  'ctl-',
-  'put-256b-3m-mtls-100c',
-  'range-linearizable-3m-mtls-100c',
-];
-
-export function publishedWorkloads(all: readonly Workload[], isMainOnly = false): Workload[] {
-  const isMain = ({ name }: Entry): boolean => MAIN.some((prefix) => name.startsWith(prefix));
-  return (isMainOnly ? ENTRIES.filter(isMain) : ENTRIES).map(({ name }) => {
+export function publishedWorkloads(all: readonly Workload[]): Workload[] {
+  return ENTRIES.map(({ name }) => {
     const workload = all.find((each) => each.name === name);
     if (workload === undefined) throw new Error(`there is no workload ${name}`);
     return workload;

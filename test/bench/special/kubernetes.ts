@@ -57,6 +57,7 @@ function capacity(members: 1 | 3): Workload {
     group: 'kubernetes',
     members,
     tls: true,
+    isLong: true,
     ownCluster: { flags: [] },
     ...loadWorkload(
       'kubernetes-capacity',

@@ -18,6 +18,7 @@ export function slowDiskWorkload(): Workload {
     members: 3,
     tls: false,
     short: false,
+    isLong: true,
     ownCluster: { flags: [] },
     run: async (cluster) => {
       const leader = await leaderOf(cluster);

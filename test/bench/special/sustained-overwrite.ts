@@ -11,6 +11,7 @@ export function sustainedOverwriteWorkload(): Workload {
     members: 1,
     tls: false,
     short: false,
+    isLong: true,
     ownCluster: {
       flags: ['--auto-compaction-retention', '2s', '--quota-backend-bytes', '8589934592'],
     },

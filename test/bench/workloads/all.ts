@@ -6,6 +6,7 @@ import { growthWorkloads } from '../growth/all.ts';
 import { largeWorkloads } from '../large/all.ts';
 import { specialWorkloads } from '../special/all.ts';
 import { bulkWorkloads } from './bulk.ts';
+import { commandWorkloads } from './commands.ts';
 import { connectWorkloads } from './connect.ts';
 import { footprintWorkloads } from './footprint.ts';
 import { kvWorkloads } from './kv.ts';
@@ -16,6 +17,7 @@ import { watchWorkloads } from './watch.ts';
 export function allWorkloads(): Workload[] {
   return [
     ...footprintWorkloads(),
+    ...commandWorkloads(),
     ...connectWorkloads(),
     ...kvWorkloads(),
     ...watchWorkloads(),

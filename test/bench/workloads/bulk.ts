@@ -44,6 +44,7 @@ export function bulkWorkloads(): Workload[] {
     members: 1,
     tls: false,
     short: false,
+    isLong: true,
     setup,
     warmUp: 1,
     ...loadWorkload(

@@ -1,17 +1,15 @@
-/** The cost of a member that has just started, and of the command-line client. */
+/** The cost of a member that has just started. */
 import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
-import { oracle, scratchDirectory, serverBinary } from '../../support/paths.ts';
-import { run } from '../../support/process.ts';
+import { scratchDirectory } from '../../support/paths.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { binaryOf, etcdBenchmark, fill } from '../lib/generator.ts';
-import { endedChildrenCpuUs, memoryOf } from '../lib/measure.ts';
+import { memoryOf } from '../lib/measure.ts';
 import type { Sample, Server, Workload } from '../lib/workload.ts';
 import { loadWorkload } from './kv.ts';
 
 /** V8 shrinks its heap about 30 s after the start. */
 const IDLE_SECONDS = 45;
 const IDLE_MEMBERS = 3;
-const COMMANDS = 20;
 const FIRST_REQUESTS = 30_000;
 
 const common = { group: 'footprint', members: 1, tls: false, short: false, isCold: true } as const;
@@ -19,20 +17,6 @@ const common = { group: 'footprint', members: 1, tls: false, short: false, isCol
 export function footprintWorkloads(): Workload[] {
   return [
     { ...common, name: 'idle-1m-plain', run: idleRounds() },
-    {
-      ...common,
-      name: 'ctl-get-1m-plain',
-      warmUp: 1 / COMMANDS,
-      prepare: fillKeys,
-      run: runCtl(['get', 'fill/000000000']),
-    },
-    {
-      ...common,
-      name: 'ctl-health-1m-mtls',
-      tls: true,
-      warmUp: 1 / COMMANDS,
-      run: runCtl(['endpoint', 'health']),
-    },
     {
       ...common,
       name: 'first-puts-3m-mtls-1000c',
@@ -59,10 +43,6 @@ function firstRequests(kind: string, args: readonly string[]): Workload {
       return sample;
     },
   };
-}
-
-function fillKeys(cluster: EtcdctlCluster): Promise<void> {
-  return fill(cluster, 1_000, 256);
 }
 
 /**
@@ -93,7 +73,7 @@ async function measureIdle(seconds: number): Promise<Record<Server, Sample[]>> {
       for (const server of ['ours', 'etcd'] as const) {
         const cluster = await start(server);
         clusters[server].push(cluster);
-        await fillKeys(cluster);
+        await fill(cluster, 1_000, 256);
       }
     }
     await sleep(seconds * 1000);
@@ -106,21 +86,4 @@ async function measureIdle(seconds: number): Promise<Record<Server, Sample[]>> {
   } finally {
     await Promise.all([...clusters.ours, ...clusters.etcd].map((cluster) => cluster.stop()));
   }
-}
-
-/** Compares `binnacle ctl` with etcdctl, each on its own server. */
-function runCtl(words: readonly string[]): Workload['run'] {
-  return async (cluster, scale, server) => {
-    const [program, ...first] = server === 'ours' ? [serverBinary, 'ctl'] : [oracle('etcdctl')];
-    const args = [...first, ...cluster.etcdctlArgs(words)];
-    const operations = Math.ceil(COMMANDS * scale);
-    const beganMs = performance.now();
-    const cpuBeforeUs = endedChildrenCpuUs();
-    for (let n = 0; n < operations; n++) {
-      const { code, stderr } = await run(program, args);
-      if (code !== 0) throw new Error(stderr);
-    }
-    const clientCpuUs = (endedChildrenCpuUs() - cpuBeforeUs) / operations;
-    return { operations, seconds: (performance.now() - beganMs) / 1000, figures: { clientCpuUs } };
-  };
 }
