@@ -70,7 +70,7 @@ test('commands copy four megabytes in a few round trips', async () => {
     'backup save backups',
   ]) {
     const rounds = await roundsOf(async (_, endpoint) => {
-      const args = [...line.split(' '), `--endpoints=${endpoint}`, '--dial-timeout=1m'];
+      const args = [...line.split(' '), `--endpoints=${endpoint}`];
       expect(await run(serverBinary, args, { cwd })).toMatchObject({ code: 0 });
     });
     // With windows of 64 KiB, each would take 120 rounds.
