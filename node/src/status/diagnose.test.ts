@@ -54,7 +54,7 @@ test('alarms come with the commands that clear them', () => {
   const alarms = [{ memberId: 2n, alarm: 'nospace' as const }];
   const [finding] = diagnose(seen({ alarms }));
   expect(finding?.what).toMatch(/m2 has raised NOSPACE/);
-  expect(finding?.advice).toMatch(/`binnacle ctl compaction REVISION`.*defrag.*alarm disarm/);
+  expect(finding?.advice).toMatch(/`binnacle ctl compaction \d+`.*defrag.*alarm disarm/);
 });
 
 test('corruption without a majority blames no member', () => {

@@ -18,7 +18,8 @@ const WAITING_FOR_PEERS = ['waiting-for-quorum', 'stale-disk-check', 'stale-disk
 export const MAX_UNAPPLIED_ENTRIES = 5_000;
 
 export function stateFindings(seen: Observation): Finding[] {
-  return [
+  const revision = Math.max(0, ...seen.endpoints.map(({ status }) => status?.header.revision ?? 0));
+  const findings = [
     ...seen.endpoints.flatMap((one) => endpointFindings(one, seen)),
     ...seen.members.flatMap((member) => {
       const stopped = stopOf(member, seen);
@@ -27,6 +28,8 @@ export function stateFindings(seen: Observation): Finding[] {
     ...seen.members.filter(({ isLearner, name }) => isLearner && name !== '').map(learnerFinding),
     ...seen.alarms.map((alarm) => alarmFinding(alarm, seen)),
   ];
+  if (revision === 0) return findings;
+  return findings.map((one) => ({ ...one, advice: one.advice.replace('REVISION', `${revision}`) }));
 }
 
 /** Why an unreachable member has exited, if it has told a peer. */

@@ -24,7 +24,7 @@ const WITHOUT_QUORUM =
   'Without a quorum, run `binnacle recover`, which continues from the newest remaining disk and gives up the writes that only the lost disks had';
 const START_OR_REMOVE = `start those members. If one is permanently lost and the others have a quorum, remove it. ${WITHOUT_QUORUM}`;
 const FREE_MEMORY =
-  'delete unneeded keys, then one more key (a compaction keeps the latest deletions), and run `binnacle ctl compaction REVISION --physical`, or give the members more memory';
+  'delete unneeded keys, then one more key (a compaction keeps the latest deletions), and check again for the new revision. Then run `binnacle ctl compaction REVISION --physical`, or give the members more memory';
 
 /** States that members report themselves. */
 const REPORTED: Readonly<Record<ReportedCode, State>> = {
@@ -107,7 +107,7 @@ export const STATES = {
   ),
   'nospace-quota': critical(
     'has raised NOSPACE: the cluster rejects all writes except deletes',
-    'delete unneeded keys, then run `binnacle ctl compaction REVISION`, `binnacle ctl defrag --cluster` and `binnacle ctl alarm disarm`; or raise the quota',
+    'delete unneeded keys, and check again for the new revision. Then run `binnacle ctl compaction REVISION`, `binnacle ctl defrag --cluster` and `binnacle ctl alarm disarm`; or raise the quota',
   ),
   'nospace-memory': critical(
     'has raised NOSPACE because it is out of memory: the cluster rejects all writes except deletes',

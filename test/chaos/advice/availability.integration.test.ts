@@ -124,14 +124,13 @@ test('a member has less memory than its peers', async () => {
       };
       await expect(fill()).rejects.toThrow(error);
     });
-    const finding = await (via === m3
-      ? operator.sees('memory-full', 'delete unneeded keys')
-      : operator.sees('nospace-memory', 'delete unneeded keys'));
+    const state = via === m3 ? 'memory-full' : 'nospace-memory';
+    await operator.sees(state, 'delete unneeded keys');
     await operator.on(m1, (client) => client.delete('junk/', { prefix: true }));
     const { header } = await operator.on(m1, (client) =>
       client.delete(`filler/${via === m3 ? 0 : 1}`),
     );
-    await operator.follows(finding, header.revision);
+    await operator.follows(await operator.sees(state, `compaction ${header.revision} `));
     await operator.hasHealthyCluster();
   }
   await operator.sees('memory-rejections', 'more memory');

@@ -20,10 +20,8 @@ test('a full database, a limit and a blocked audit log', { timeout: TEST_MS }, a
   const deleteJunk = async () =>
     (await operator.on(m1, (one) => one.delete('junk'))).header.revision;
   await fill();
-  await operator.follows(
-    await operator.sees('nospace-quota', 'delete unneeded'),
-    await deleteJunk(),
-  );
+  await operator.sees('nospace-quota', 'delete unneeded');
+  await operator.follows(await operator.sees('nospace-quota', `compaction ${await deleteJunk()} `));
   await operator.hasHealthyCluster();
 
   await fill();

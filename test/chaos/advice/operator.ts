@@ -114,8 +114,8 @@ export class Operator {
   }
 
   /** Runs every command of the advice, in order. */
-  async follows({ advice }: Finding, revision = 0): Promise<void> {
-    const commands = [...advice.replace('REVISION', `${revision}`).matchAll(/`binnacle (.*?)`/g)];
+  async follows({ advice }: Finding): Promise<void> {
+    const commands = [...advice.matchAll(/`binnacle (.*?)`/g)];
     expect(commands).not.toEqual([]);
     for (const [, command] of commands) await this.run(...command!.split(' '));
   }
