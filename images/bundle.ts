@@ -2,8 +2,7 @@
 // and per worker thread. V8 keeps loaded source in memory, so a member must not load other
 // commands' code.
 import type { SourceMapPayload } from 'node:module';
-import { readFileSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import {
   build,
   type BuildOptions,
@@ -12,8 +11,11 @@ import {
   type OutputFile,
   type Plugin,
 } from 'esbuild';
+import { buildScript, pageFile } from '../node/src/console/page-files.ts';
+import { PAGE_TYPES } from '../node/src/console/page-types.ts';
 import {
   BITNAMI_ENTRY,
+  BUNDLED_PAGE,
   CACHED_CTL,
   COMMAND_LINE,
   CONSOLE_PAGE,
@@ -118,7 +120,12 @@ export async function bundle(target: keyof typeof TARGETS = 'image'): Promise<Bu
       ...OPTIONS,
       entryPoints: { binnacle: entry },
       banner: { js: [...interpreter, REQUIRE].join('\n') },
-      plugins: [...plugins, lazyCommonJs, redirect(CTL_COMMAND, { path: CACHED_CTL })],
+      plugins: [
+        ...plugins,
+        lazyCommonJs,
+        redirect(CTL_COMMAND, { path: CACHED_CTL }),
+        redirect(CONSOLE_PAGE, { path: BUNDLED_PAGE }),
+      ],
     }),
     build({
       ...OPTIONS,
@@ -156,27 +163,11 @@ export function packagesIn(outputs: readonly Metafile['outputs'][string][]): str
   return [...new Set(sources.flatMap((source) => packageDirectory(source) ?? []))].sort();
 }
 
-/** The static files of `binnacle console`, which node/src/console/page-files.ts loads. */
+/** The static files of `binnacle console`, which bundled-page.ts loads. */
 async function consolePage(): Promise<{ files: Map<string, Uint8Array>; metafile: Metafile }> {
-  const { outputFiles, metafile } = await build({
-    absWorkingDir: PROJECT,
-    entryPoints: [join(CONSOLE_PAGE, 'program.ts')],
-    write: false,
-    bundle: true,
-    metafile: true,
-    minify: true,
-    format: 'esm',
-    target: 'es2023',
-    logLevel: 'warning',
-  });
-  const read = (name: string): Uint8Array => readFileSync(join(CONSOLE_PAGE, name));
-  const files = new Map([
-    ['binnacle-console.html', read('index.html')],
-    ['binnacle-console-style.css', read('style.css')],
-    ['binnacle-console-icon.svg', read('icon.svg')],
-    ...outputFiles.map(({ contents }) => ['binnacle-console.js', contents] as const),
-  ]);
-  return { files, metafile };
+  const files = new Map<string, Uint8Array>();
+  for (const name of PAGE_TYPES.keys()) files.set(`binnacle-console-${name}`, await pageFile(name));
+  return { files, metafile: (await buildScript()).metafile };
 }
 
 /** Replaces the source maps (2 MB) with a compact line map of our own sources. */

@@ -20,5 +20,5 @@ export const LOCAL_COMMANDS_OF_IMAGE = at('./binnacle/local-commands.ts');
 export const CTL_COMMAND = at('../node/src/cli/ctl-command.ts');
 export const CACHED_CTL = at('./cached-ctl.ts');
 export const CTL_ENTRY = at('./ctl-entry.ts');
-/** Sources of the `binnacle console` page. */
-export const CONSOLE_PAGE = at('../node/src/console/page');
+export const CONSOLE_PAGE = at('../node/src/console/page-files.ts');
+export const BUNDLED_PAGE = at('./bundled-page.ts');

@@ -95,11 +95,12 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
       await page.sees('Nothing was saved');
       expect((await client.get('greeting'))?.text()).toBe('by somebody else');
       await page.click('Cancel');
+      await page.click('Discard');
     });
 
     test('edits bytes as hex and Base64, and rejects invalid input', async () => {
       await client.put('token', Uint8Array.of(0, 0xff, 0x10));
-      await page.tab.evaluate(`location.hash = '#keys/token'`);
+      await page.go('#keys/token');
       await page.sees('00 ff 10', '.value');
       await page.click('Edit');
       await page.field('Value').fill('00 ff 1');
@@ -125,11 +126,12 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
       await page.sees('Nothing was saved');
       expect((await client.get('token'))?.value).toEqual(Buffer.of(0xfe));
       await page.click('Cancel');
+      await page.click('Discard');
     });
 
     test('does not edit Kubernetes objects', async () => {
       await client.put('pod', 'k8s\0\x0a\x09\x0a\x02v1\x12\x03Pod');
-      await page.tab.evaluate(`location.hash = '#keys/pod'`);
+      await page.go('#keys/pod');
       await page.sees('v1 Pod');
       await page.click('Edit');
       await page.sees('Kubernetes objects cannot be edited here');
@@ -142,16 +144,19 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
       await page.sees('30 keys will be deleted');
       await client.put('jobs/0/0', 'written since');
       await page.click('Delete', 'dialog');
-      await page.sees('1 key not deleted');
+      await page.sees('29 keys were deleted. 1 key not deleted');
       await page.click('Close', 'dialog');
       expect((await client.range('jobs/', { prefix: true })).kvs.map((kv) => kv.text())).toEqual([
         'written since',
       ]);
+      await page.click('Clear');
+      expect(await page.tab.locator('.row input:checked').count()).toBe(0);
     });
 
     test('shows usage, live changes, locks and health', async () => {
       await page.click('Usage');
       await page.sees(/config\/\s+51 B/);
+      expect(await page.tab.locator('nav [aria-current]').allInnerTexts()).toEqual(['Usage']);
       await page.click('Live');
       await page.sees('No changes yet');
       await client.put('now', 'there');
@@ -182,7 +187,7 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
       }
       const other = await ConsolePage.open(browser, `${console.url}#keys/wide%2Fa%2F12400`);
       await other.sees('12400', '.row[aria-selected=true]');
-      await other.tab.evaluate(`location.hash = '#keys/config%2Fshop'`);
+      await other.go('#keys/config%2Fshop');
       await other.sees('shop', '.row[aria-selected=true]');
       expect(other.complaints).toEqual([]);
       await other.tab.close();
@@ -190,7 +195,7 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
     });
 
     test('asks before it discards an edit, and keeps labels readable on hover', async () => {
-      await page.tab.evaluate(`location.hash = '#keys/greeting'`);
+      await page.go('#keys/greeting');
       await page.sees('by somebody else', '.value');
       await page.click('Edit');
       await page.field('Value').fill('unsaved');
@@ -212,7 +217,7 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
       }
       await page.click('Live');
       await page.click('Discard');
-      await page.sees('No changes yet');
+      await page.sees(/put\s+now\s+there/);
     });
 
     test('previews an import: warns of expired leases, and rejects what would fail', async () => {
@@ -236,6 +241,11 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
       await page.sees('1 key will be skipped: the lease no longer exists', 'dialog[open]');
       await page.click('Import', 'dialog');
       await page.sees('in/', '.browser');
+      await page.sees(
+        '1 key was written. 1 key not written: the lease no longer exists.',
+        'dialog',
+      );
+      await page.click('Close', 'dialog');
       expect((await client.range('in/', { prefix: true })).count).toBe(1);
     });
 
@@ -255,10 +265,8 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
   test('every tab has an empty state', async () => {
     await using server = await TestServer.start();
     const console = await ConsoleProcess.start([server.endpoint]);
-    const page = await ConsolePage.open(browser, console.url, {
-      viewport: { width: 400, height: 700 },
-      colorScheme: 'dark',
-    });
+    const phone = { viewport: { width: 400, height: 700 }, colorScheme: 'dark' } as const;
+    const page = await ConsolePage.open(await browser.newContext(phone), console.url);
     await page.sees('There are no keys yet');
     await page.click('Usage');
     await page.sees('There are no keys here');
@@ -269,7 +277,7 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
     await page.sees('no active locks');
     await page.click('Health');
     await page.sees('No backup job');
-    await page.tab.evaluate(`location.hash = '#keys/missing'`);
+    await page.go('#keys/missing');
     await page.sees('The key does not exist');
     await page.tab.close();
     await console.stop();
@@ -298,6 +306,9 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
     await page.click('Save');
     await page.sees('does not have permission');
     await page.click('Cancel');
+    await page.click('Discard');
+    await page.search('Value contains', 'mine');
+    await page.sees('1 found in 1 key that you can read');
     for (const area of ['Usage', 'Live']) {
       await page.click(area);
       await page.sees('does not have permission');

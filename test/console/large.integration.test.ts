@@ -82,7 +82,7 @@ describe.skipIf(missingBrowser !== undefined)('with a million keys', () => {
     await page.sees('v1000', '.value');
     await page.click('Only in tree/');
     await page.click('Stop');
-    await page.sees('stopped');
+    await page.sees('not searched');
     await page.click('Back to the tree');
   });
 

@@ -39,7 +39,7 @@ describe.skipIf(missingBrowser !== undefined)('without a quorum', () => {
     await page.sees('There is no quorum');
     await page.click('greeting');
     await page.sees('hello', '.value');
-    await page.sees('may be stale', '.key-panel');
+    await page.sees('Old data', '.key-panel');
   });
 
   test('a failed write shows the reason', async () => {
@@ -49,6 +49,7 @@ describe.skipIf(missingBrowser !== undefined)('without a quorum', () => {
     await page.sees('The cluster is unavailable', '.editor');
     expect(await page.text()).not.toMatch(GRPC_INTERNALS);
     await page.click('Cancel');
+    await page.click('Discard');
   });
 
   test('health lists the unreachable members and what to do', async () => {

@@ -127,7 +127,7 @@ const MODULES: Record<string, readonly string[]> = {
 
 /** What each directory outside node/src may import, besides its own files. */
 const DIRECTORIES: Record<string, readonly string[]> = {
-  images: ['base', 'cli', 'terminal', 'server-flags'],
+  images: ['base', 'cli', 'console', 'terminal', 'server-flags'],
   'images/npm': ['images', 'infra', 'cli'],
   infra: [
     ...['base', 'wire', 'platform', 'client', 'pki', 'kubernetes', 'backup', 'reconcile'],
@@ -199,6 +199,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     ...['platform', 'pod', 'tls'],
   ],
   'test/e2e': [
+    'test/console',
     'test/clients',
     'test/conformance',
     'infra',
@@ -259,6 +260,7 @@ const TEST_HELPERS = /^(node\/src\/platform\/testing|test\/support)\//;
 
 /** Entry points, which no file imports statically. */
 const ENTRIES = new Map([
+  ['images/bundled-page.ts', 'images/bundle.ts, by path'],
   ['images/ctl-entry.ts', 'images/bundle.ts, by path'],
   ['images/binnacle/local-commands.ts', 'images/bundle.ts, by path'],
   ['node/proto/generate.ts', 'npm run generate'],
@@ -268,7 +270,7 @@ const ENTRIES = new Map([
     'node/src/platform/crypto/passwords.ts, by URL; images/bundle.ts, by path',
   ],
   ['node/src/testing/index.ts', 'binnacle/testing'],
-  ['node/src/console/page/program.ts', 'node/src/console/page-files.ts, by path; images/bundle.ts'],
+  ['node/src/console/page/program.tsx', 'node/src/console/page-files.ts, by path'],
   ['node/proto/kubernetes.ts', 'by hand, for a new version of Kubernetes'],
   ['test/clients/run.ts', 'npm run test:clients'],
   ['test/memory/run.ts', 'npm run test:memory'],

@@ -72,8 +72,8 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
   },
   {
     path: 'node/src/console/',
-    may: ['clock', 'timer'],
-    because: 'it is a page for a person, and the server that waits for it',
+    may: ['clock', 'timer', 'random'],
+    because: 'it is a page for a person, whose tabs need distinct job IDs, and its server',
   },
   {
     path: 'node/src/backup/destinations/cloud-requests.ts',

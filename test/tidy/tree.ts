@@ -41,11 +41,11 @@ const isGenerated = (path: string): boolean =>
 
 /** TypeScript written by hand. */
 export const sources: readonly string[] = allFiles.filter(
-  (path) => path.endsWith('.ts') && !isGenerated(path),
+  (path) => /\.tsx?$/.test(path) && !isGenerated(path),
 );
 
 /** TypeScript, the generated codec included. */
-export const typescriptFiles: readonly string[] = allFiles.filter((path) => path.endsWith('.ts'));
+export const typescriptFiles: readonly string[] = allFiles.filter((path) => /\.tsx?$/.test(path));
 
 /** Tests and micro-benchmarks are stored next to the sources but are not part of a module. */
 export const isTest = (path: string): boolean => /\.(test|bench)\.ts$/.test(path);

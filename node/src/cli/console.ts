@@ -7,10 +7,10 @@ import { readPemFileSync } from '../platform/index.ts';
 import { BINNACLE_VERSION } from '../server-flags/version.ts';
 import { boolFlag, intFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { CLIENT_GLOBALS, clientOptions } from './ctl/session.ts';
-import { BACKUP_STATUS_FILE, observeCluster } from './doctor.ts';
-import { healthOf } from './doctor/health.ts';
+import { BACKUP_STATUS_FILE, findingsOf, observeCluster } from './doctor.ts';
+import { comparisonOf, healthOf } from './doctor/health.ts';
 import { soleCommand } from '../terminal/program.ts';
-import { Members, type MemberReport } from './top/members.ts';
+import { Members, NoUsageError, type MemberReport } from './top/members.ts';
 import { prefixRows } from './top/rows.ts';
 
 const FLAGS: readonly FlagSpec[] = [
@@ -52,7 +52,11 @@ async function serve(flags: Flags): Promise<void> {
     version: BINNACLE_VERSION,
     user: userOf(options),
     usage: usageOf(members),
-    examine: async (comparesContents) => healthOf(await observeCluster(flags, comparesContents)),
+    examine: async () => {
+      const seen = await observeCluster(flags, false);
+      return healthOf(seen, (await findingsOf(flags, seen)).findings);
+    },
+    compare: async () => comparisonOf(await observeCluster(flags, true)),
   });
   process.stdout.write(
     `Binnacle console: ${console.url}\n` +
@@ -70,24 +74,26 @@ async function serve(flags: Flags): Promise<void> {
 function usageOf(members: Members): () => Promise<CountedUsage | undefined> {
   let former: MemberReport[] = [];
   return async () => {
-    // On any failure, the console falls back to counting keys itself.
-    const reports = await members.reports().catch(() => undefined);
+    const reports = await members.reports().catch((error: unknown) => {
+      if (!(error instanceof NoUsageError)) throw error;
+    });
     if (reports?.some(({ report }) => (report?.depth ?? 0) > 0) !== true) return undefined;
     const rows = prefixRows(reports, former);
-    const hasRates = former.length > 0;
+    // A member that has restarted has no earlier sample.
+    const hasRates = rows.every(({ rates }) => rates !== undefined);
     former = reports;
     return {
       hasRates,
+      unreachable: reports.filter(({ report }) => report === undefined).length,
       sizes: rows.map(({ prefix, keys, liveBytes, historyBytes, watchers, ...row }) => ({
         prefix: prefix === undefined ? '' : keyText(prefix),
         isKey: prefix?.length === 0,
         keys,
         watchers,
-        // History also takes up space in the database.
-        bytes: liveBytes + historyBytes,
+        bytes: liveBytes,
         historyBytes,
-        writes: row.rates?.writes ?? row.writes,
-        reads: row.rates?.reads ?? row.reads,
+        writes: (hasRates ? row.rates! : row).writes,
+        reads: (hasRates ? row.rates! : row).reads,
       })),
     };
   };

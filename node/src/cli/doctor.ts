@@ -61,10 +61,8 @@ export async function observeCluster(flags: Flags, withHash: boolean): Promise<O
   return observe(cluster, { withHash, backupStatusFile: flags.text('backup-status-file') });
 }
 
-async function examine(flags: Flags): Promise<void> {
-  const format = flags.bool('json') ? 'json' : formatOf(flags);
-  const seen = await observeCluster(flags, !flags.bool('skip-hash'));
-  const migration = await observeMigration(flags, seen);
+/** @returns in `ready`, notes on the declared clients and the reconciler */
+export async function findingsOf(flags: Flags, seen: Observation) {
   const waiting = await podStartFinding(process.env);
   const reconciler = flags.isGiven('endpoints') ? undefined : await observeOwnReconciler();
   const declared = await declaredFindings(flags, seen, reconciler?.conditions ?? []);
@@ -75,6 +73,14 @@ async function examine(flags: Flags): Promise<void> {
     ...diagnose(seen),
     ...reported.filter((one) => !ready.includes(one)),
   ];
+  return { findings, ready };
+}
+
+async function examine(flags: Flags): Promise<void> {
+  const format = flags.bool('json') ? 'json' : formatOf(flags);
+  const seen = await observeCluster(flags, !flags.bool('skip-hash'));
+  const migration = await observeMigration(flags, seen);
+  const { findings, ready } = await findingsOf(flags, seen);
   if (format === 'json') {
     const all = [...findings, ...ready, ...memberNotes(seen), ...migrationNotes(migration)];
     process.stdout.write(printableLines(`${JSON.stringify(all, undefined, 2)}\n`));

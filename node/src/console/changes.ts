@@ -1,4 +1,5 @@
 // Writes one key, provided that it has not changed since the page displayed it.
+import { isEtcdError } from '../base/errors.ts';
 import { compare, op, type Client } from '../client/index.ts';
 import { keyLabel } from './key-text.ts';
 import { RequestError } from './parameters.ts';
@@ -8,31 +9,50 @@ export interface Put {
   readonly value: Uint8Array;
   /** The modRevision that was displayed, or 0 if the key did not exist. */
   readonly expected: number;
+  /** For a new key. An existing key keeps its own. */
+  readonly lease?: bigint;
 }
 
-/**
- * The key keeps its lease.
- * @returns the new revision
- */
+export interface Restore extends Pick<Put, 'key' | 'expected'> {
+  readonly revision: number;
+  /** The user has agreed that a deleted key returns without its lease. */
+  readonly dropsLease: boolean;
+}
+
 export async function putKey(
   client: Client,
-  { key, value, expected }: Put,
+  { key, value, expected, lease = 0n }: Put,
   signal: AbortSignal,
-): Promise<number> {
+): Promise<void> {
   if (key.length === 0) throw new RequestError('request', 'The key name must not be empty.');
   const result = await client
     .txn()
     .if(compare.modRevision(key, '=', expected))
-    .thenDo(op.put(key, value, { ignoreLease: expected > 0 }))
+    .thenDo(op.put(key, value, expected > 0 ? { ignoreLease: true } : { lease }))
     .elseDo(op.get(key, { keysOnly: true }))
     .commit({ signal });
-  if (result.succeeded) return result.revision;
+  if (result.succeeded) return;
   const [present] = result.results[0].kvs;
   throw new RequestError(
     'changed',
     changedText(keyLabel(key), expected, present?.modRevision),
     'Nothing was saved. Review the current value and try again.',
   );
+}
+
+export async function restoreKey(
+  client: Client,
+  { key, expected, revision, dropsLease }: Restore,
+  signal: AbortSignal,
+): Promise<void> {
+  const old = await client.get(key, { revision, signal });
+  if (old === undefined)
+    throw new RequestError('request', 'The key did not exist at that revision.');
+  const put = { key, value: old.value, expected, lease: dropsLease ? 0n : old.lease };
+  await putKey(client, put, signal).catch((error: unknown) => {
+    if (!isEtcdError(error, 'LeaseNotFound')) throw error;
+    throw new RequestError('changed', 'The lease of the key has expired in the meantime.');
+  });
 }
 
 function changedText(name: string, expected: number, present: number | undefined): string {

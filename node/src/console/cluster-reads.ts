@@ -35,6 +35,8 @@ export interface SliceOptions {
 export class ClusterReads {
   readonly client: Client;
   #isLost = false;
+  /** Set while no member responds at all. */
+  #failure: unknown;
   #probe: Promise<void> | undefined;
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -45,10 +47,12 @@ export class ClusterReads {
   /**
    * Returns a view of the latest revision. While quorum is lost, it is probed in the background so
    * that reads do not wait.
+   * @throws if no member responds
    */
   async view(): Promise<View> {
     this.#probe ??= this.#probeQuorum().finally(() => (this.#probe = undefined));
     if (!this.#isLost) await this.#probe;
+    if (this.#failure !== undefined) throw this.#failure;
     return { revision: 0, isStale: this.#isLost };
   }
 
@@ -57,12 +61,14 @@ export class ClusterReads {
    * report.
    */
   async #probeQuorum(): Promise<void> {
-    try {
-      await this.client.cluster.list({ timeoutMs: QUORUM_TIMEOUT_MS });
-      this.#isLost = false;
-    } catch (error) {
-      this.#isLost = isWithoutQuorum(error);
-    }
+    const failureOf = (serializable: boolean): Promise<unknown> =>
+      this.client.cluster.list({ serializable, timeoutMs: QUORUM_TIMEOUT_MS }).then(
+        () => undefined,
+        (error: unknown) => (isWithoutQuorum(error) ? error : undefined),
+      );
+    const isLost = (await failureOf(false)) !== undefined;
+    this.#failure = isLost ? await failureOf(true) : undefined;
+    this.#isLost = isLost;
   }
 
   async range(

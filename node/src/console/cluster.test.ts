@@ -5,7 +5,7 @@ import { TestServer } from '../testing/index.ts';
 import { ClusterReads } from './cluster-reads.ts';
 import { differenceOf, earlierVersions, versionsOf } from './history.ts';
 import { importKeys } from './import.ts';
-import type { HistoryLine } from './messages.ts';
+import type { Versions } from './messages.ts';
 import { exportEntries } from './selection.ts';
 import { levelOf } from './tree.ts';
 import { countPrefixes } from './usage.ts';
@@ -40,18 +40,14 @@ async function allOf<T>(lines: AsyncIterable<T>): Promise<T[]> {
 }
 
 /** Describes each version by its revision relative to `revision`. */
-const tellFrom = (revision: number) => async (lines: AsyncIterable<HistoryLine>) =>
-  (await allOf(lines))
-    .flatMap(({ versions, end }) => [
-      ...versions.map((one) => `${one.type} ${one.modRevision - revision}`),
-      end,
-    ])
-    .filter((one) => one !== undefined);
+const tellFrom = (revision: number) => async (found: Promise<Omit<Versions, 'isStale'>>) => {
+  const { versions, end = [] } = await found;
+  return versions.map((one) => `${one.type} ${one.modRevision - revision}`).concat(end);
+};
 
 async function entriesOf(prefix: string): Promise<string[]> {
-  const level = { prefix: Buffer.from(prefix), from: undefined };
-  const lines = await allOf(levelOf(reads, level, signal));
-  return lines.flatMap(({ entries }) => entries.map(({ kind, key }) => `${kind} ${key}`));
+  const { entries } = await levelOf(reads, { prefix: Buffer.from(prefix) }, signal);
+  return entries.map(({ kind, key }) => `${kind} ${key}`);
 }
 
 test('a level lists each folder once, alongside keys with the same name', async () => {
@@ -76,17 +72,21 @@ test('history goes back to the creation, and on request to before a deletion', a
   const { revision } = await client.put('lived', 'again');
   const key = Buffer.from('lived');
   const told = tellFrom(revision);
-  expect(await told(versionsOf(reads, key, 0, signal))).toEqual(['put 0', 'created']);
-  const former = ['put -3', 'put -2', 'delete -1'];
-  expect(await told(earlierVersions(client, key, revision, signal))).toEqual(former);
+  expect(await told(versionsOf(reads, key, 50, signal))).toEqual(['put 0', 'created']);
+  const former = ['delete -1', 'put -2', 'put -3'];
+  expect(await told(earlierVersions(reads, key, revision, signal))).toEqual(former);
   // A version that was current at the compaction is still readable, at a later revision than its
   // own.
   await client.put('other', 'later');
   await client.compact(revision + 1);
-  const [line] = await allOf(versionsOf(reads, key, 0, signal));
-  const to = line!.versions[0]!.readableAt;
-  const { parts } = await differenceOf(reads, key, { from: 0, to }, signal);
-  expect(parts[0]?.lines).toEqual(['+again']);
+  const { versions } = await versionsOf(reads, key, 50, signal);
+  const { lines } = await differenceOf(
+    reads,
+    key,
+    { from: 0, to: versions[0]!.readableAt },
+    signal,
+  );
+  expect(lines).toEqual(['+again']);
 });
 
 test('history reports where it was compacted', async () => {
@@ -96,8 +96,12 @@ test('history reports where it was compacted', async () => {
   const key = Buffer.from('cut');
   const told = tellFrom(revision);
   await client.compact(revision - 2);
-  expect(await told(versionsOf(reads, key, revision - 2, signal))).toEqual(['put -2', 'compacted']);
-  expect(await told(earlierVersions(client, key, revision, signal))).toEqual(['delete -1']);
+  expect(await told(earlierVersions(reads, key, revision, signal))).toEqual([
+    'delete -1',
+    'put -2',
+  ]);
+  await client.compact((await client.put('cut', 'once more')).revision);
+  expect(await told(versionsOf(reads, key, 50, signal))).toEqual(['put 1', 'compacted']);
 });
 
 test('an export can be imported, skipping keys that another client has written since', async () => {
@@ -132,7 +136,9 @@ test('an invalid file is rejected with its first bad line', async () => {
 });
 
 test('sizes add up', async () => {
-  const lines = await allOf(countPrefixes(reads, Buffer.from('many/'), signal));
+  const lines = await allOf(
+    countPrefixes(reads, { prefix: Buffer.from('many/'), skipped: 0, isFlat: false }, signal),
+  );
   const { sizes, looked } = lines.at(-1)!;
   expect(looked).toBe(4_000);
   expect(sizes.map(({ prefix, keys }) => [prefix, keys]).sort()).toEqual([

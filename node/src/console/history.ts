@@ -1,107 +1,105 @@
 // A key's history. Each version is read at the revision just before the next one was written.
 import { structuredPatch } from 'diff';
 import { isEtcdError } from '../base/errors.ts';
+import { EMPTY_BYTES, equalBytes } from '../base/index.ts';
 import { WatchCompactedError } from '../client/errors.ts';
-import type { Client } from '../client/index.ts';
 import type { ClusterReads } from './cluster-reads.ts';
+import { eventsUpTo } from './events.ts';
 import { factsOf } from './key.ts';
-import { keyText } from './key-text.ts';
-import type { DifferenceResponse, HistoryLine } from './messages.ts';
-import { showValue } from './value.ts';
+import type { Difference, EarlierVersions, Version, Versions } from './messages.ts';
+import { differentTexts } from './value.ts';
 
-/** Per response; the page requests more as needed. */
-const MAX_VERSIONS = 100;
 /** Time limit for diffing very different texts. */
 const COMPARE_MS = 2_000;
-const PROGRESS_INTERVAL_MS = 250;
+const MAX_LINES = 5_000;
+const MAX_EARLIER = 1_000;
 
-/**
- * Yields versions newest first, back to the key's creation or the last compaction.
- * @param before 0 means the latest revision
- */
-export async function* versionsOf(
+/** Newest first, back to the key's creation or the last compaction. */
+export async function versionsOf(
   reads: ClusterReads,
   key: Uint8Array,
-  before: number,
+  limit: number,
   signal: AbortSignal,
-): AsyncGenerator<HistoryLine, void, void> {
-  let revision = before;
-  for (let i = 0; i < MAX_VERSIONS; i++) {
-    const view = await reads.view();
-    view.revision = revision;
+): Promise<Versions> {
+  const view = await reads.view();
+  const versions: Version[] = [];
+  const result = { versions, isStale: view.isStale };
+  while (versions.length < limit) {
     const page = await reads.range(key, { signal }, view).catch((error: unknown) => {
       if (!isEtcdError(error, 'Compacted')) throw error;
     });
     const [kv] = page?.kvs ?? [];
-    if (kv === undefined) {
-      yield { versions: [], end: page === undefined ? 'compacted' : 'missing' };
-      return;
-    }
-    yield { versions: [{ type: 'put', readableAt: view.revision, ...factsOf(kv) }] };
-    revision = kv.modRevision - 1;
-    if (kv.version === 1) {
-      yield { versions: [], end: 'created' };
-      return;
-    }
+    if (kv === undefined) return { ...result, end: page === undefined ? 'compacted' : 'missing' };
+    versions.push({ type: 'put', readableAt: view.revision, ...factsOf(kv) });
+    if (kv.version === 1) return { ...result, end: 'created' };
+    view.revision = kv.modRevision - 1;
   }
+  return result;
 }
 
 /**
- * Yields all of a key's events before a revision, oldest first, including deletions. The member has
- * to scan all changes to all keys since the last compaction.
+ * All of a key's changes before a revision, including deletions. The member has to scan the changes
+ * to all keys since the last compaction.
+ * @param before 0 includes the latest revision
  */
-export async function* earlierVersions(
-  client: Client,
+export async function earlierVersions(
+  reads: ClusterReads,
   key: Uint8Array,
   before: number,
   signal: AbortSignal,
-): AsyncGenerator<HistoryLine, void, void> {
-  let startRevision = 1;
-  for (;;) {
-    const watch = client.watch(key, { startRevision, signal });
-    // A member responds to a progress request only once the watch has caught up, so keep asking.
-    const asking = setInterval(() => client.requestProgress(), PROGRESS_INTERVAL_MS);
+): Promise<EarlierVersions> {
+  const view = await reads.view();
+  const last = before > 0 ? before - 1 : (await reads.range(key, { signal }, view)).revision;
+  for (let compacted = 0; ;) {
     try {
-      for await (const { events, revision } of watch) {
-        const versions = events
-          .filter(({ kv }) => kv.modRevision < before)
-          .map(({ type, kv }) => ({ type, readableAt: kv.modRevision, ...factsOf(kv) }));
-        if (versions.length > 0) yield { versions };
-        if (revision >= before - 1) break;
+      const versions: Version[] = [];
+      let omitted = 0;
+      // A compaction keeps the value that was current, but not its event.
+      const base = { ...view, revision: compacted };
+      const [kv] = compacted === 0 ? [] : (await reads.range(key, { signal }, base)).kvs;
+      if (kv !== undefined && kv.modRevision <= last)
+        versions.push({ type: 'put', readableAt: compacted, ...factsOf(kv) });
+      const options = { startRevision: compacted + 1, signal };
+      for await (const { events } of eventsUpTo(reads.client, key, last, options)) {
+        for (const { type, kv } of events.filter(({ kv }) => kv.modRevision <= last))
+          versions.push({ type, readableAt: kv.modRevision, ...factsOf(kv) });
+        omitted += versions.splice(0, versions.length - MAX_EARLIER).length;
       }
-      return;
+      return { versions: versions.reverse(), omitted, compactRevision: compacted };
     } catch (error) {
       if (!(error instanceof WatchCompactedError)) throw error;
-      startRevision = error.compactRevision + 1;
-    } finally {
-      clearInterval(asking);
+      compacted = error.compactRevision;
     }
   }
 }
 
-/** @param from 0 compares with an empty value */
+/** A revision of 0 stands for a key that does not exist. */
 export async function differenceOf(
   reads: ClusterReads,
   key: Uint8Array,
   { from, to }: { readonly from: number; readonly to: number },
   signal: AbortSignal,
-): Promise<DifferenceResponse> {
-  const textAt = async (revision: number): Promise<string> => {
-    if (revision === 0) return '';
-    const { isStale } = await reads.view();
-    const [kv] = (await reads.range(key, { signal }, { revision, isStale })).kvs;
-    return kv === undefined ? '' : `${(await showValue(kv.value, undefined)).shown}\n`;
+): Promise<Difference> {
+  const view = await reads.view();
+  const valueAt = async (revision: number): Promise<Uint8Array> => {
+    if (revision === 0) return EMPTY_BYTES;
+    const { kvs } = await reads.range(key, { signal }, { ...view, revision });
+    return kvs[0]?.value ?? EMPTY_BYTES;
   };
-  const before = await textAt(from);
-  const after = await textAt(to);
-  const name = keyText(key);
-  const patch = structuredPatch(name, name, before, after, undefined, undefined, {
-    context: 3,
-    timeout: COMPARE_MS,
-  });
-  if (patch === undefined) return { isTooLarge: true, parts: [] };
-  return {
-    isTooLarge: false,
-    parts: patch.hunks.map(({ newStart, lines }) => ({ at: newStart, lines })),
-  };
+  const [old, current] = [await valueAt(from), await valueAt(to)];
+  if (equalBytes(old, current))
+    return { lines: [], note: `The value is ${old.length === 0 ? 'empty' : 'unchanged'}.` };
+
+  const { before, after, isSubtle } = await differentTexts(old, current);
+  const options = { context: 3, timeout: COMPARE_MS };
+  const patch = structuredPatch('', '', before, after, undefined, undefined, options);
+  if (patch === undefined) return { lines: [], note: 'The versions are too different to compare.' };
+  const lines = patch.hunks.flatMap(({ newStart, lines }) =>
+    newStart > 1 ? [`line ${newStart}`, ...lines] : lines,
+  );
+  const notes = [
+    isSubtle && 'The versions differ only in white space, notation or managed fields.',
+    lines.length > MAX_LINES && `${lines.length - MAX_LINES} more lines are not shown.`,
+  ];
+  return { lines: lines.slice(0, MAX_LINES), note: notes.filter(Boolean).join(' ') };
 }

@@ -6,6 +6,7 @@ import {
   type ImportLine,
   type ImportOptions,
 } from '../key-import/index.ts';
+import type { ChangeReport } from './messages.ts';
 
 /**
  * A file up to this size is held in memory and checked again before the first write; a larger one
@@ -15,6 +16,29 @@ const RECHECKED_BYTES = 16 * 1024 * 1024;
 
 export interface UploadOptions extends ImportOptions {
   readonly file: AsyncIterable<Uint8Array>;
+}
+
+/** Each report names the keys of all batches so far. */
+export async function* previewImport(
+  ...args: Parameters<typeof importKeys>
+): AsyncGenerator<ImportLine, void, void> {
+  const keys: ImportLine['keys'][number][] = [];
+  for await (const line of importKeys(...args)) {
+    keys.push(...line.keys);
+    yield { ...line, keys };
+  }
+}
+
+export async function* writeImport(
+  client: Client,
+  options: UploadOptions,
+  signal: AbortSignal,
+): AsyncGenerator<ChangeReport, void, void> {
+  let conflicts = 0;
+  for await (const { added, replaced, changed, expired } of importKeys(client, options, signal)) {
+    conflicts += changed.length;
+    yield { changed: added + replaced, conflicts, expired: options.keepsExpired ? 0 : expired };
+  }
 }
 
 /** @throws ImportError */

@@ -1,11 +1,11 @@
-// Reads one key at the latest or an earlier revision.
+// Reads one key at the latest revision.
 import { formatId } from '../base/ids.ts';
 import type { KeyValue } from '../client/index.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { keyText } from './key-text.ts';
-import type { EditResponse, KeyFacts, ValueResponse } from './messages.ts';
-import { RequestError, type Parameters } from './parameters.ts';
-import { isKubernetes, showValue } from './value.ts';
+import type { KeyFacts, ValueResponse } from './messages.ts';
+import type { Parameters } from './parameters.ts';
+import { showValue } from './value.ts';
 
 const FORMS = ['yaml', 'json', 'text', 'hex'] as const;
 
@@ -13,43 +13,13 @@ export async function keyResponse(
   parameters: Parameters,
   { reads, signal }: { readonly reads: ClusterReads; readonly signal: AbortSignal },
 ): Promise<ValueResponse> {
-  const key = parameters.key('key');
-  if (key.length === 0) return { ...NOTHING, revision: 0, isStale: false };
   const view = await reads.view();
-  const revision = parameters.count('revision', 0);
-  view.revision = revision;
-  const { kvs, revision: present } = await reads.range(key, { signal }, view);
-  const about = { revision: revision || present, isStale: view.isStale };
-  const [kv] = kvs;
-  if (kv === undefined) return { ...NOTHING, ...about };
+  const [kv] = (await reads.range(parameters.key('key'), { signal }, view)).kvs;
+  if (kv === undefined) return view;
   const form = parameters.has('form') ? parameters.choice('form', FORMS) : undefined;
-  return { facts: factsOf(kv), ...(await showValue(kv.value, form)), ...about };
+  const base64 = Buffer.from(kv.value).toString('base64');
+  return { ...view, stored: { ...factsOf(kv), ...(await showValue(kv.value, form)), base64 } };
 }
-
-/** @throws RequestError if the key cannot be edited in the console */
-export async function editResponse(
-  parameters: Parameters,
-  { reads, signal }: { readonly reads: ClusterReads; readonly signal: AbortSignal },
-): Promise<EditResponse> {
-  const { kvs } = await reads.range(parameters.key('key'), { signal }, await reads.view());
-  const [kv] = kvs;
-  if (kv === undefined) throw new RequestError('changed', 'The key has been deleted.');
-  const { value, modRevision: revision } = kv;
-  if (isKubernetes(value))
-    throw new RequestError(
-      'request',
-      'Kubernetes objects cannot be edited here.',
-      'Use kubectl edit, so that the API server validates the change and notifies the controllers.',
-    );
-  const { forms } = await showValue(value, 'text');
-  return {
-    base64: Buffer.from(value).toString('base64'),
-    revision,
-    isJson: forms.includes('json'),
-  };
-}
-
-const NOTHING = { forms: [], form: 'text', shown: '', isCut: false } as const;
 
 export function factsOf(kv: KeyValue): KeyFacts {
   const { key, value, lease, createRevision, modRevision, version } = kv;

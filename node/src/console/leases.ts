@@ -1,30 +1,49 @@
 // Lists leases with their keys, and the locks and elections built on them.
+import { createHash } from 'node:crypto';
+import { isEtcdError } from '../base/errors.ts';
 import { formatId } from '../base/ids.ts';
-import type { Client } from '../client/index.ts';
-import type { ClusterReads } from './cluster-reads.ts';
+import { op, type Client, type KeyValue } from '../client/index.ts';
 import { keyBytes, keyText } from './key-text.ts';
-import type { LeaseFacts, LockFacts } from './messages.ts';
+import type { KeyText, LeaseFacts, LeasePreview, Leases, Queue } from './messages.ts';
+import { RequestError } from './parameters.ts';
 
-/** Number of concurrent requests. */
-const CONCURRENCY = 8;
-const MAX_KEYS = 50;
-const MAX_WAITING = 200;
+const CONCURRENCY = 32;
+/** Each lease takes a request. */
+const MAX_LEASES = 20_000;
+const MAX_KEYS_IN_LIST = 5;
+const MAX_NAMED = 200;
+/** etcd allows 128 operations per transaction. */
+const BATCH = 100;
 
-export async function* leasesOf(
+/** @param wanted is read even if there are too many leases */
+export async function leasesOf(
   client: Client,
+  wanted: bigint | undefined,
   signal: AbortSignal,
-): AsyncGenerator<{ leases: LeaseFacts[]; total: number }, void, void> {
+): Promise<Leases> {
   const ids = await client.leases.list({ signal });
-  if (ids.length === 0) yield { leases: [], total: 0 };
-  for (let i = 0; i < ids.length; i += CONCURRENCY) {
-    const found = await Promise.all(
-      ids.slice(i, i + CONCURRENCY).map((id) => leaseOf(client, id, signal)),
-    );
-    yield { leases: found.flatMap((lease) => lease ?? []), total: ids.length };
-  }
+  const isWanted = (id: bigint): number => Number(id === wanted);
+  const pending = ids.sort((a, b) => isWanted(b) - isWanted(a)).slice(0, MAX_LEASES);
+  let unread = ids.length - pending.length;
+  const leases: LeaseFacts[] = [];
+  const queued: KeyText[] = [];
+  const work = async (): Promise<void> => {
+    for (let id = pending.pop(); id !== undefined; id = pending.pop()) {
+      const lease = await leaseOf(client, id, signal).catch((error: unknown) => {
+        if (!isEtcdError(error, 'PermissionDenied')) throw error;
+        unread++;
+      });
+      if (lease === undefined) continue;
+      leases.push({ ...lease, keys: lease.keys.slice(0, MAX_KEYS_IN_LIST) });
+      for (const key of namedAfter(lease)) queued.push(key);
+    }
+  };
+  await Promise.all(Array.from({ length: CONCURRENCY }, work));
+  const queues = await queuesOf(client, queued, signal);
+  return { leases, unread, queues: queues.slice(0, MAX_NAMED), queueCount: queues.length };
 }
 
-/** Returns undefined if the lease has expired since it was listed. */
+/** Returns undefined if the lease has expired. */
 async function leaseOf(
   client: Client,
   id: bigint,
@@ -32,45 +51,74 @@ async function leaseOf(
 ): Promise<LeaseFacts | undefined> {
   const { ttl, grantedTtl, keys } = await client.leases.timeToLive(id, { keys: true, signal });
   if (ttl < 0) return undefined;
+  return { id: formatId(id), ttl, grantedTtl, count: keys.length, keys: keys.map(keyText).sort() };
+}
+
+/** In the locks and elections of etcd's clients, each participant's key ends with its lease ID. */
+const namedAfter = ({ id, keys }: LeaseFacts): KeyText[] =>
+  keys.filter((key) => key.endsWith(`/${id}`));
+
+const queueName = (key: KeyText): KeyText => key.slice(0, key.lastIndexOf('/') + 1);
+
+/** The longest first. */
+async function queuesOf(client: Client, keys: KeyText[], signal: AbortSignal): Promise<Queue[]> {
+  const found: KeyValue[] = [];
+  for (let i = 0; i < keys.length; i += BATCH) {
+    const gets = keys.slice(i, i + BATCH).map((key) => op.get(keyBytes(key)));
+    const { results } = await client
+      .txn()
+      .thenDo(...gets)
+      .commit({ signal });
+    found.push(...results.flatMap(({ kvs }) => kvs));
+  }
+  found.sort((a, b) => a.createRevision - b.createRevision);
+  const groups = Map.groupBy(found, (kv) => `${kv.value.length > 0} ${queueName(keyText(kv.key))}`);
+  const queues = [...groups.values()].map((kvs) => ({
+    name: queueName(keyText(kvs[0]!.key)),
+    isLock: kvs[0]!.value.length === 0,
+    count: kvs.length,
+    entries: kvs.slice(0, MAX_NAMED).map(({ key, value, lease }) => ({
+      key: keyText(key),
+      lease: formatId(lease),
+      value: keyText(value.subarray(0, 200)),
+    })),
+  }));
+  return queues.sort((a, b) => b.count - a.count || (a.name < b.name ? -1 : 1));
+}
+
+/** @throws RequestError if the lease has expired */
+export async function previewRevocation(
+  client: Client,
+  id: bigint,
+  signal: AbortSignal,
+): Promise<LeasePreview> {
+  const lease = await leaseOf(client, id, signal);
+  if (lease === undefined) throw new RequestError('changed', 'The lease no longer exists.');
   return {
-    id: formatId(id),
-    ttl,
-    grantedTtl,
-    count: keys.length,
-    keys: keys.slice(0, MAX_KEYS).map(keyText),
+    keys: lease.keys.slice(0, MAX_NAMED),
+    count: lease.count,
+    queues: namedAfter(lease).slice(0, MAX_NAMED).map(queueName),
+    digest: createHash('sha256').update(JSON.stringify(lease.keys)).digest('hex'),
   };
 }
 
 /**
- * Finds the locks and elections of etcd clients. Each participant has a key under the lock's name
- * that ends with its lease ID. The oldest key holds the lock, and the others wait in order of
- * creation.
+ * A revocation cannot have a condition, so the keys are compared immediately before it.
+ * @returns the number of deleted keys
  */
-export async function* locksOf(
+export async function revokeLease(
   client: Client,
-  reads: ClusterReads,
+  id: bigint,
+  previewed: string,
   signal: AbortSignal,
-): AsyncGenerator<LockFacts, void, void> {
-  const names = new Set<string>();
-  for await (const { leases } of leasesOf(client, signal))
-    for (const { id, keys } of leases)
-      for (const key of keys) {
-        const name = key.endsWith(`/${id}`) ? key.slice(0, -id.length) : undefined;
-        if (name === undefined || names.has(name)) continue;
-        names.add(name);
-        yield await lockOf(reads, name, signal);
-      }
-}
-
-async function lockOf(reads: ClusterReads, name: string, signal: AbortSignal): Promise<LockFacts> {
-  const options = { prefix: true, sort: { by: 'create' }, limit: MAX_WAITING, signal } as const;
-  const { kvs, count } = await reads.range(keyBytes(name), options, await reads.view());
-  const holders = kvs.map(({ key, value, lease, createRevision }) => ({
-    key: keyText(key),
-    lease: formatId(lease),
-    createRevision,
-    // An election candidate's value; empty for locks.
-    value: Buffer.from(value.subarray(0, 200)).toString(),
-  }));
-  return { name, count, holders };
+): Promise<number> {
+  const { count, digest } = await previewRevocation(client, id, signal);
+  if (digest !== previewed)
+    throw new RequestError(
+      'changed',
+      'The keys of the lease have changed since the preview.',
+      'Review them and try again.',
+    );
+  await client.leases.revoke(id, { signal });
+  return count;
 }

@@ -1,24 +1,51 @@
-// Streams changes as they happen.
-import type { Client, WatchEvent } from '../client/index.ts';
+// Reads the changes after a revision. The page polls, because a browser has only six connections
+// for all its tabs, and because it can then continue from any revision.
 import { textFromUtf8 } from '../base/text.ts';
+import { WatchCompactedError } from '../client/errors.ts';
+import type { WatchEvent } from '../client/index.ts';
+import type { ClusterReads } from './cluster-reads.ts';
+import { eventsUpTo } from './events.ts';
 import { factsOf } from './key.ts';
-import type { LiveEvent, LiveLine } from './messages.ts';
+import type { Changes, LiveEvent } from './messages.ts';
+import { firstKey } from './tree.ts';
 import { kubernetesObjectOf } from './value.ts';
 
 /** Length of the value preview in the list of changes. */
 const PREVIEW_BYTES = 160;
+/** Per response. */
+const MAX_EVENTS = 5_000;
+const MAX_WAIT_MS = 2_000;
 
-export async function* changesOf(
-  client: Client,
-  key: Uint8Array,
-  isPrefix: boolean,
+/** @param after 0 starts at the current revision */
+export async function changesAfter(
+  reads: ClusterReads,
+  prefix: Uint8Array,
+  after: number,
   signal: AbortSignal,
-): AsyncGenerator<LiveLine, void, void> {
-  const watch = client.watch(key, { prefix: isPrefix, signal });
-  yield { events: [], revision: await watch.created };
-  // A slow page applies backpressure to the server, so no events are dropped.
-  for await (const { events, revision } of watch)
-    yield { events: await Promise.all(events.map(eventOf)), revision };
+): Promise<Changes> {
+  const view = await reads.view();
+  await reads.range(firstKey(prefix), { countOnly: true, signal }, view);
+  const { revision: latest, isStale } = view;
+  const events: LiveEvent[] = [];
+  const result = { events, latest, isStale, compacted: 0 };
+  // A lower revision is that of a restored cluster, or without a quorum that of a lagging member.
+  if (after === 0 || (latest < after && !isStale)) return { ...result, revision: latest };
+
+  let revision = after;
+  const limited = AbortSignal.any([signal, AbortSignal.timeout(MAX_WAIT_MS)]);
+  const options = { prefix: true, startRevision: after + 1, signal: limited };
+  try {
+    for await (const response of eventsUpTo(reads.client, prefix, latest, options)) {
+      for (const event of response.events) events.push(await eventOf(event));
+      ({ revision } = response);
+      if (events.length >= MAX_EVENTS) break;
+    }
+    return { ...result, revision };
+  } catch (error) {
+    if (!(error instanceof WatchCompactedError)) throw error;
+    const { compactRevision } = error;
+    return { ...result, revision: compactRevision, compacted: compactRevision - revision };
+  }
 }
 
 const eventOf = async ({ type, kv }: WatchEvent): Promise<LiveEvent> => ({

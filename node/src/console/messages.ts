@@ -29,25 +29,30 @@ export interface Entry {
   readonly key: KeyText;
 }
 
-export interface TreeLine {
-  readonly entries: readonly Entry[];
-  /**
-   * Where the next page of this level starts. Set only on the last line, and only if there are more
-   * entries.
-   */
-  readonly next?: KeyText;
-  readonly revision: number;
+export interface Read {
   /** There is no quorum, so this is one member's local state. */
   readonly isStale: boolean;
 }
 
-export interface SearchLine {
-  readonly hits: readonly { readonly key: KeyText; readonly around?: string }[];
-  /** Number of keys scanned so far, out of `total`. */
-  readonly looked: number;
-  readonly total: number;
+export interface TreePart extends Read {
+  readonly entries: readonly Entry[];
+  /** Where the entries that were not read start. */
   readonly next?: KeyText;
-  readonly isStale: boolean;
+}
+
+export interface Counts {
+  readonly counts: Readonly<Record<KeyText, number>>;
+}
+
+export interface SearchLine extends Read {
+  readonly hits: readonly { readonly key: KeyText; readonly around?: string }[];
+  /** The number of keys that this line covers, and that follow it. */
+  readonly looked: number;
+  readonly left: number;
+  /** Where the search continues, or null at its end. */
+  readonly next: KeyText | null;
+  /** Only the keys that the user may read are searched. */
+  readonly isRestricted: boolean;
 }
 
 export type Form = 'yaml' | 'json' | 'text' | 'hex';
@@ -63,27 +68,29 @@ export interface KeyFacts {
   readonly bytes: number;
 }
 
-export interface ValueResponse {
-  /** Absent if the key does not exist at that revision. */
-  readonly facts?: KeyFacts;
+export interface ShownValue {
   /** The available display formats, best first. */
   readonly forms: readonly Form[];
   readonly form: Form;
   readonly shown: string;
+  /** The characters after `shown`, or for a hex dump the bytes. */
+  readonly omitted: number;
   /** The type of a Kubernetes object, such as `apps/v1 Deployment`. */
   readonly type?: string;
-  /** `shown` is truncated. */
-  readonly isCut: boolean;
-  readonly revision: number;
-  readonly isStale: boolean;
+  /** Why a Kubernetes object is only shown as hex. */
+  readonly reason?: string;
+  /** In a format that only kube-apiserver should write. */
+  readonly isKubernetes?: boolean;
 }
 
-/** A complete value for editing. */
-export interface EditResponse {
+export interface StoredKey extends KeyFacts, ShownValue {
   readonly base64: string;
-  /** The key's modRevision. */
+}
+
+export interface ValueResponse extends Read {
   readonly revision: number;
-  readonly isJson: boolean;
+  /** Absent if the key does not exist. */
+  readonly stored?: StoredKey;
 }
 
 export interface MemberHealth {
@@ -109,14 +116,21 @@ export interface MemberHealth {
   readonly certificate?: { readonly subject: string; readonly notAfterMs: number } | undefined;
 }
 
+export interface Finding {
+  readonly severity: 'critical' | 'warning' | 'note';
+  readonly what: string;
+  readonly advice: string;
+}
+
+export interface Comparison {
+  readonly summary: string;
+  readonly findings: readonly Finding[];
+}
+
 export interface Health {
   readonly hasQuorum: boolean;
   /** Most severe first. */
-  readonly findings: readonly {
-    readonly severity: 'critical' | 'warning' | 'note';
-    readonly what: string;
-    readonly advice: string;
-  }[];
+  readonly findings: readonly Finding[];
   readonly members: readonly MemberHealth[];
   /** Absent if no backup job reports a status. */
   readonly backup:
@@ -136,16 +150,41 @@ export interface Version extends KeyFacts {
   readonly readableAt: number;
 }
 
-export interface HistoryLine {
+export interface Versions extends Read {
+  /** Newest first. */
   readonly versions: readonly Version[];
-  /** Why the history ends here. */
+  /** Why the history ends here. Absent at the limit of the request. */
   readonly end?: 'created' | 'compacted' | 'missing';
 }
 
-export interface DifferenceResponse {
-  readonly isTooLarge: boolean;
-  /** Lines begin with ' ', '+' or '-'. */
-  readonly parts: readonly { readonly at: number; readonly lines: readonly string[] }[];
+export interface EarlierVersions extends Pick<Versions, 'versions'> {
+  /** The number of older ones. */
+  readonly omitted: number;
+  /** 0 if nothing has been compacted. */
+  readonly compactRevision: number;
+}
+
+export interface Difference {
+  /** Each begins with ' ', '+' or '-', or gives the position of the next. */
+  readonly lines: readonly string[];
+  readonly note: string;
+}
+
+/** The outcome of a request that can be stopped (see jobs.ts). */
+export interface JobResult<Report> {
+  /** The last one. */
+  readonly report: Report | undefined;
+  readonly isStopped: boolean;
+  readonly failure?: Problem;
+}
+
+/** Numbers of keys so far. */
+export interface ChangeReport {
+  readonly changed: number;
+  /** Skipped, because another client wrote them after they were displayed. */
+  readonly conflicts?: number;
+  /** Skipped, because their lease no longer exists. */
+  readonly expired?: number;
 }
 
 export interface DeletePreview {
@@ -155,20 +194,19 @@ export interface DeletePreview {
   readonly revision: number;
 }
 
-export interface DeleteLine {
-  readonly deleted: number;
-  /** Keys that were kept because another client wrote them after the preview. */
-  readonly changed: readonly KeyText[];
-}
-
 export interface LiveEvent extends Version {
   /** The start of the value. */
   readonly preview: string;
 }
 
-export interface LiveLine {
+export interface Changes extends Read {
+  /** Oldest first. */
   readonly events: readonly LiveEvent[];
+  /** The events are complete up to `revision`. The cluster is at `latest`. */
   readonly revision: number;
+  readonly latest: number;
+  /** The number of revisions that were compacted before they could be read. */
+  readonly compacted: number;
 }
 
 export interface LeaseFacts {
@@ -182,24 +220,38 @@ export interface LeaseFacts {
   readonly keys: readonly KeyText[];
 }
 
-export interface LockFacts {
+/** The keys in one folder that are named after their leases. */
+export interface Queue {
   /** Includes the trailing slash. */
   readonly name: KeyText;
+  /** Keys with values are an election or a service registry, which look the same. */
+  readonly isLock: boolean;
   readonly count: number;
-  /** The first entry holds the lock, and the others are waiting. */
-  readonly holders: readonly {
-    readonly key: KeyText;
-    readonly lease: string;
-    readonly createRevision: number;
-    readonly value: string;
-  }[];
+  /** Oldest first. */
+  readonly entries: readonly { key: KeyText; lease: string; value: KeyText }[];
+}
+
+export interface Leases {
+  readonly leases: readonly LeaseFacts[];
+  /** Leases beyond the limit, or with keys that the user may not read. */
+  readonly unread: number;
+  readonly queues: readonly Queue[];
+  readonly queueCount: number;
+}
+
+export interface LeasePreview extends Pick<LeaseFacts, 'keys' | 'count'> {
+  readonly queues: readonly KeyText[];
+  /** Identifies all its keys. */
+  readonly digest: string;
 }
 
 export interface PrefixSize {
+  /** '' for all that are not listed or, with `isKey`, for the keys without a slash. */
   readonly prefix: KeyText;
   /** True for a single key rather than a folder. */
   readonly isKey: boolean;
   readonly keys: number;
+  /** Of the current keys and values. */
   readonly bytes: number;
   /** Total writes to the existing keys since their creation. */
   readonly writes: number;
@@ -207,7 +259,7 @@ export interface PrefixSize {
 
 /** Usage as tracked by the members. */
 export interface CountedPrefix extends PrefixSize {
-  /** The part of `bytes` used by older revisions that have not been compacted. */
+  /** Older revisions that have not been compacted. */
   readonly historyBytes: number;
   readonly reads: number;
   readonly watchers: number;
@@ -217,12 +269,12 @@ export interface CountedUsage {
   /** Writes and reads are per second, which requires a previous sample. */
   readonly hasRates: boolean;
   readonly sizes: readonly CountedPrefix[];
+  /** Members whose reads and watchers are missing. */
+  readonly unreachable: number;
 }
 
-export interface CountLine {
+export interface CountLine extends Read {
   readonly sizes: readonly PrefixSize[];
-  /** The total of all unlisted prefixes. */
-  readonly other: PrefixSize;
   readonly looked: number;
   readonly total: number;
 }

@@ -1,6 +1,6 @@
 // The options that `binnacle console` passes to its server.
 import type { Client } from '../client/index.ts';
-import type { CountedUsage, Health } from './messages.ts';
+import type { Comparison, CountedUsage, Health } from './messages.ts';
 
 export interface ConsoleOptions {
   /** Uses the certificate and credentials of the user who started the console. */
@@ -12,13 +12,12 @@ export interface ConsoleOptions {
   /** The user whose permissions apply, or '' if there is none. */
   readonly user: string;
   /**
-   * The members' usage counters, as in `binnacle top`; undefined if they are unavailable or not
-   * permitted.
+   * The members' usage counters, as in `binnacle top`; undefined if they have none, or the user may
+   * not read them.
    */
   readonly usage: () => Promise<CountedUsage | undefined>;
-  /**
-   * The findings of `binnacle doctor`.
-   * @param comparesContents reads the whole store on each member
-   */
-  readonly examine: (comparesContents: boolean) => Promise<Health>;
+  /** The findings of `binnacle doctor`. */
+  readonly examine: () => Promise<Health>;
+  /** Reads the whole store on each member. */
+  readonly compare: () => Promise<Comparison>;
 }

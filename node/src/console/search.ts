@@ -1,11 +1,13 @@
 // Searches keys or values page by page. Matches are streamed immediately, and reading stops when
 // the page disconnects.
 import { keyAfter } from '../base/bytes.ts';
+import { isEtcdError } from '../base/errors.ts';
 import type { KeyValue } from '../client/index.ts';
 import { prefixEnd } from '../client/keys.ts';
-import type { ClusterReads } from './cluster-reads.ts';
+import type { ClusterReads, View } from './cluster-reads.ts';
 import { keyText } from './key-text.ts';
 import type { SearchLine } from './messages.ts';
+import { partsWithin, readableRanges, type KeyRange } from './rights.ts';
 import { firstKey } from './tree.ts';
 
 /** Per response; the page requests more as needed. */
@@ -20,36 +22,57 @@ export interface Search {
   readonly where: 'key' | 'value';
   /** Where the previous response ended. */
   readonly from: Uint8Array | undefined;
+  readonly user: string;
 }
 
 export async function* searchKeys(
   reads: ClusterReads,
-  { prefix, text, where, from }: Search,
+  { prefix, text, where, from, user }: Search,
   signal: AbortSignal,
 ): AsyncGenerator<SearchLine, void, void> {
   const view = await reads.view();
-  const key = from ?? firstKey(prefix);
-  const rangeEnd = prefixEnd(prefix);
-  const { count: total } = await reads.range(key, { rangeEnd, countOnly: true, signal }, view);
+  const whole = { key: from ?? firstKey(prefix), rangeEnd: prefixEnd(prefix) };
+  const { ranges, total } = await rangesToSearch(reads, whole, { user, view, signal });
+  const about = { isStale: view.isStale, isRestricted: ranges[0] !== whole };
   const matches = matcher(text);
   const keysOnly = where !== 'value';
-  let looked = 0;
+  let left = total;
   let found = 0;
-  for await (const kvs of reads.slices({ key, rangeEnd, keysOnly, view, signal })) {
-    const hits = kvs.flatMap((kv) => {
-      const at = matches(keysOnly ? kv.key : kv.value);
-      return at < 0 ? [] : { key: keyText(kv.key), ...(!keysOnly && { around: around(kv, at) }) };
-    });
-    looked += kvs.length;
-    found += hits.length;
-    const line = { hits, looked, total: Math.max(total, looked), isStale: view.isStale };
-    const last = kvs.at(-1);
-    if (found >= MAX_HITS && last !== undefined && looked < total) {
-      yield { ...line, next: keyText(keyAfter(last.key)) };
-      return;
+  for (const range of ranges) {
+    for await (const kvs of reads.slices({ ...range, keysOnly, view, signal })) {
+      const last = kvs.at(-1);
+      if (last === undefined) continue;
+      const hits = kvs.flatMap((kv) => {
+        const at = matches(keysOnly ? kv.key : kv.value);
+        return at < 0 ? [] : { key: keyText(kv.key), ...(!keysOnly && { around: around(kv, at) }) };
+      });
+      left = Math.max(0, left - kvs.length);
+      found += hits.length;
+      yield { ...about, hits, looked: kvs.length, left, next: keyText(keyAfter(last.key)) };
+      if (found >= MAX_HITS && left > 0) return;
     }
-    yield line;
   }
+  yield { ...about, hits: [], looked: 0, left: 0, next: null };
+}
+
+/** The whole range, or else the parts of it that the user may read. */
+async function rangesToSearch(
+  reads: ClusterReads,
+  whole: KeyRange,
+  { user, view, signal }: { user: string; view: View; signal: AbortSignal },
+): Promise<{ ranges: KeyRange[]; total: number }> {
+  const countIn = async (ranges: KeyRange[]) => {
+    let total = 0;
+    for (const { key, rangeEnd } of ranges)
+      total += (await reads.range(key, { rangeEnd, countOnly: true, signal }, view)).count;
+    return { ranges, total };
+  };
+  return countIn([whole]).catch(async (error: unknown) => {
+    if (!isEtcdError(error, 'PermissionDenied')) throw error;
+    const readable = await readableRanges(reads.client, user, signal);
+    if (readable.length === 0) throw error;
+    return countIn(partsWithin(whole, readable));
+  });
 }
 
 /**

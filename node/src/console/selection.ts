@@ -4,7 +4,7 @@ import { compare, op, type Client, type KeyValue } from '../client/index.ts';
 import { prefixEnd } from '../client/keys.ts';
 import type { ClusterReads, View } from './cluster-reads.ts';
 import { keyBytes, keyText } from './key-text.ts';
-import type { DeleteLine, DeletePreview, Entry, KeyText } from './messages.ts';
+import type { ChangeReport, DeletePreview, Entry, KeyText } from './messages.ts';
 import { RequestError } from './parameters.ts';
 
 /** etcd allows 128 operations per transaction. */
@@ -90,22 +90,21 @@ export async function* deleteEntries(
   reads: ClusterReads,
   { entries, revision }: { readonly entries: readonly Entry[]; readonly revision: number },
   signal: AbortSignal,
-): AsyncGenerator<DeleteLine, void, void> {
+): AsyncGenerator<ChangeReport, void, void> {
   const view = { revision, isStale: false };
-  let deleted = 0;
+  const report = { changed: 0, conflicts: 0 };
   for await (const kvs of keysOf(reads, entries, { view, keysOnly: true, signal }))
     for (let i = 0; i < kvs.length; i += BATCH) {
       const keys = kvs.slice(i, i + BATCH).map(({ key }) => key);
-      const changed: Uint8Array[] = [];
       const count = await deleteUnchanged(client, keys, revision, signal);
-      if (count !== undefined) deleted += count;
-      else
-        for (const key of keys) {
-          const one = await deleteUnchanged(client, [key], revision, signal);
-          if (one === undefined) changed.push(key);
-          else deleted += one;
-        }
-      yield { deleted, changed: changed.map(keyText) };
+      report.changed += count ?? 0;
+      yield report;
+      for (const key of count === undefined ? keys : []) {
+        const one = await deleteUnchanged(client, [key], revision, signal);
+        if (one === undefined) report.conflicts++;
+        else report.changed += one;
+        yield report;
+      }
     }
 }
 

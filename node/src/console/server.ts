@@ -1,5 +1,5 @@
-// The console's local, single-user HTTP server. It is stateless: every request is served from the
-// cluster.
+// The console's local, single-user HTTP server. It caches nothing: every request is served from
+// the cluster.
 import { once } from 'node:events';
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -8,8 +8,10 @@ import { finished } from 'node:stream/promises';
 import { http } from '../platform/http.ts';
 import { PAGE_HEADERS, admit, type Address } from './admission.ts';
 import { ClusterReads } from './cluster-reads.ts';
+import { Jobs } from './jobs.ts';
 import type { ConsoleOptions } from './options.ts';
 import { pageFile } from './page-files.ts';
+import { PAGE_TYPES } from './page-types.ts';
 import { Parameters, RequestError } from './parameters.ts';
 import { problemOf } from './problems.ts';
 import { ROUTES, type Context } from './routes.ts';
@@ -25,11 +27,11 @@ export interface Console {
 
 /** @throws Error EADDRINUSE if the port is in use */
 export async function startConsole(options: ConsoleOptions): Promise<Console> {
-  const reads = new ClusterReads(options.client);
+  const deps = { ...options, reads: new ClusterReads(options.client), jobs: new Jobs() };
   const token = randomBytes(18).toString('base64url');
   let address: Address = { host: '', token };
   const server = http.createServer((request, response) => {
-    handle(request, response, address, { ...options, reads }).catch((error: unknown) => {
+    handle(request, response, address, deps).catch((error: unknown) => {
       if (!response.headersSent) response.writeHead(500);
       response.end(error instanceof Error ? error.message : '');
     });
@@ -66,12 +68,11 @@ async function handle(
   const { path, query } = admission;
   const [, name] = /^api\/([a-z-]+)$/.exec(path) ?? [];
   if (name !== undefined) return handleCall(name, query, request, response, deps);
-  const file = path === '' ? 'index.html' : /^page\/(.+)$/.exec(path)?.[1];
-  const found = file === undefined ? undefined : await pageFile(file);
-  response.writeHead(found === undefined ? 404 : 200, {
-    'content-type': found?.type ?? 'text/plain; charset=utf-8',
-  });
-  response.end(found?.contents ?? 'Not found.\n');
+  const file = path === '' ? 'index.html' : path.replace(/^page\//, '');
+  const type = PAGE_TYPES.get(file);
+  const contents = type === undefined ? 'Not found.\n' : await pageFile(file);
+  response.writeHead(type === undefined ? 404 : 200, { 'content-type': type ?? 'text/plain' });
+  response.end(contents);
 }
 
 async function handleCall(
@@ -97,7 +98,7 @@ async function handleCall(
     if (route === undefined) throw new RequestError('request', `unknown route ${name}`);
     if (request.method !== route.method)
       throw new RequestError('request', `${name} requires ${route.method}`);
-    if (route.isChange && !deps.isWritable)
+    if (route.isChange === true && !deps.isWritable)
       throw new RequestError(
         'rights',
         'This console is read-only.',
@@ -108,13 +109,13 @@ async function handleCall(
     for await (const value of route.run(parameters, context)) await send(value);
   } catch (error) {
     if (signal.aborted) return;
-    // A browser reads the response only after its upload is complete.
-    await body.return?.();
-    await finished(request.resume()).catch(() => {});
     const problem = problemOf(error, deps.user);
     if (!response.headersSent)
       response.writeHead(STATUS[problem.kind], { 'content-type': 'application/x-ndjson' });
     response.write(`${JSON.stringify({ problem })}\n`);
   }
+  // A browser reads the response only after its upload is complete.
+  await body.return?.();
+  await finished(request.resume()).catch(() => {});
   response.end();
 }

@@ -5,7 +5,7 @@ import { equalBytes } from '../base/index.ts';
 import { prefixEnd } from '../client/keys.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { keyText } from './key-text.ts';
-import type { Entry, TreeLine } from './messages.ts';
+import type { Counts, Entry, TreePart } from './messages.ts';
 
 const SLASH = 0x2f;
 const FIRST_LIMIT = 64;
@@ -13,46 +13,57 @@ const MIN_LIMIT = 16;
 const MAX_LIMIT = 1_000;
 /** Per response; the page requests more as the user scrolls. */
 const MAX_ENTRIES = 1_000;
+const MAX_REQUESTS = 30;
 
 export interface Level {
   readonly prefix: Uint8Array;
-  /** Where the previous response ended; undefined to start at the beginning. */
-  readonly from: Uint8Array | undefined;
+  /** The bounds of one part of a long level. */
+  readonly from?: Uint8Array | undefined;
+  readonly to?: Uint8Array | undefined;
 }
 
-export async function* levelOf(
+export async function levelOf(
   reads: ClusterReads,
-  { prefix, from }: Level,
+  { prefix, from, to }: Level,
   signal: AbortSignal,
-): AsyncGenerator<TreeLine, void, void> {
+): Promise<TreePart> {
   const view = await reads.view();
-  const rangeEnd = prefixEnd(prefix);
+  const rangeEnd = to ?? prefixEnd(prefix);
+  // A part that the page already shows may grow without being split.
+  const allowance = to === undefined ? 1 : 2;
+  const result = { entries: new Array<Entry>(), isStale: view.isStale };
   let key = from ?? firstKey(prefix);
   let limit = FIRST_LIMIT;
-  for (let found = 0; ;) {
+  for (let requests = 1; ; requests++) {
     const page = await reads.range(key, { rangeEnd, limit, keysOnly: true, signal }, view);
     const entries = entriesOf(
       page.kvs.map((kv) => kv.key),
       prefix,
     );
-    found += entries.length;
-    const { revision } = page;
-    const line = { entries: entries.map(({ entry }) => entry), revision, isStale: view.isStale };
+    result.entries.push(...entries.map(({ entry }) => entry));
     const last = entries.at(-1);
-    if (!page.more || last === undefined) {
-      yield line;
-      return;
-    }
+    if (!page.more || last === undefined || equalBytes(last.next, rangeEnd)) return result;
     key = last.next;
-    if (found >= MAX_ENTRIES) {
-      yield { ...line, next: keyText(key) };
-      return;
-    }
-    yield line;
+    if (result.entries.length >= allowance * MAX_ENTRIES || requests >= allowance * MAX_REQUESTS)
+      return { ...result, next: keyText(key) };
     // Shrink the page if most of its keys were skipped inside folders.
-    limit = entries.length * 4 < page.kvs.length ? limit / 2 : limit * 2;
+    limit = entries.length * 4 < page.kvs.length ? limit >> 1 : limit * 2;
     limit = Math.max(MIN_LIMIT, Math.min(limit, MAX_LIMIT));
   }
+}
+
+export async function countsOf(
+  reads: ClusterReads,
+  prefixes: readonly Uint8Array[],
+  signal: AbortSignal,
+): Promise<Counts> {
+  const view = await reads.view();
+  const counts: Record<string, number> = {};
+  for (const prefix of prefixes) {
+    const options = { prefix: true, countOnly: true, signal };
+    counts[keyText(prefix)] = (await reads.range(prefix, options, view)).count;
+  }
+  return { counts };
 }
 
 /** etcd rejects an empty key. */

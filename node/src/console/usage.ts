@@ -7,17 +7,24 @@ import type { CountLine, PrefixSize } from './messages.ts';
 import { firstKey } from './tree.ts';
 
 const SLASH = 0x2f;
-/** The number of prefixes listed individually, and the number tracked. */
+/** The number of prefixes and keys that are listed individually. */
 const MAX_LISTED = 300;
-const MAX_KEPT = 10_000;
 const REPORT_INTERVAL_MS = 400;
 
 type Size = { -readonly [Field in keyof PrefixSize]: PrefixSize[Field] };
 
+export interface Count {
+  readonly prefix: Uint8Array;
+  /** Leaves out this many of the largest entries, which the page has listed before. */
+  readonly skipped: number;
+  /** Only keys without a slash. */
+  readonly isFlat: boolean;
+}
+
 /** Yields intermediate results, so that the page fills in during the scan. */
 export async function* countPrefixes(
   reads: ClusterReads,
-  prefix: Uint8Array,
+  { prefix, skipped, isFlat }: Count,
   signal: AbortSignal,
 ): AsyncGenerator<CountLine, void, void> {
   const view = await reads.view();
@@ -26,43 +33,43 @@ export async function* countPrefixes(
   const { count } = await reads.range(key, { rangeEnd, countOnly: true, signal }, view);
   const sizes = new Map<string, Size>();
   const other: Size = { prefix: '', isKey: false, keys: 0, bytes: 0, writes: 0 };
+  const largestFirst = (): Size[] => [...sizes.values()].sort((a, b) => b.bytes - a.bytes);
+  const kept = skipped + MAX_LISTED;
   let looked = 0;
   let reportedMs = 0;
-  const line = (): CountLine => {
-    const sorted = [...sizes.values()].sort((a, b) => b.bytes - a.bytes);
-    const rest = sorted.slice(MAX_LISTED).reduce(sum, { ...other });
-    return {
-      sizes: sorted.slice(0, MAX_LISTED),
-      other: rest,
-      looked,
-      total: Math.max(count, looked),
-    };
+  const line = (total: number): CountLine => {
+    const sorted = largestFirst();
+    const rest = sorted.slice(kept).reduce(sum, { ...other });
+    const listed = [...sorted.slice(skipped, kept), ...(rest.keys > 0 ? [rest] : [])];
+    return { sizes: listed, looked, total, isStale: view.isStale };
   };
   for await (const kvs of reads.slices({ key, rangeEnd, keysOnly: false, view, signal })) {
-    for (const kv of kvs) sum(sizeFor(sizes, other, kv, prefix.length), sizeOf(kv));
+    for (const kv of kvs)
+      if (!isFlat || !kv.key.includes(SLASH)) sum(sizeFor(sizes, kv, prefix.length), sizeOf(kv));
     looked += kvs.length;
+    // The keys are sorted, so only the folders of the last one can still grow.
+    const last = keyText(kvs.at(-1)?.key ?? key);
+    for (const size of largestFirst().slice(kept))
+      if (!last.startsWith(size.prefix) && sizes.delete(size.prefix)) sum(other, size);
     if (performance.now() - reportedMs < REPORT_INTERVAL_MS) continue;
     reportedMs = performance.now();
-    yield line();
+    yield line(Math.max(count, looked));
   }
-  yield line();
+  yield line(looked);
 }
 
 /**
  * Groups two levels below the prefix, because the first level of Kubernetes keys is a single
  * folder.
  */
-function sizeFor(sizes: Map<string, Size>, other: Size, { key }: KeyValue, from: number): Size {
+function sizeFor(sizes: Map<string, Size>, { key }: KeyValue, from: number): Size {
   const first = key.indexOf(SLASH, from + 1);
   const second = first < 0 ? first : key.indexOf(SLASH, first + 2);
   const slash = second < 0 ? first : second;
   const name = keyText(slash < 0 ? key : key.subarray(0, slash + 1));
-  const known = sizes.get(name);
-  if (known !== undefined) return known;
-  if (sizes.size >= MAX_KEPT) return other;
-  const made = { prefix: name, isKey: slash < 0, keys: 0, bytes: 0, writes: 0 };
-  sizes.set(name, made);
-  return made;
+  const size = sizes.get(name) ?? { prefix: name, isKey: slash < 0, keys: 0, bytes: 0, writes: 0 };
+  sizes.set(name, size);
+  return size;
 }
 
 /** A key's version is the number of writes since its creation. */

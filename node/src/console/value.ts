@@ -1,20 +1,19 @@
 // Display formats of a value. Nothing is rounded or reordered, because users base decisions on what
 // they see.
-import { stringify } from 'yaml';
-import { parseExactJson } from '../base/exact-json.ts';
 import { textFromUtf8 } from '../base/text.ts';
+import { exactJson, yamlOf } from './exact-json.ts';
 import type { StoredObject } from './kubernetes/decode.ts';
-import type { Form, ValueResponse } from './messages.ts';
+import type { Form, ShownValue } from './messages.ts';
 
 /** A hex dump is five times as long as the value. */
 const MAX_DUMPED_BYTES = 64 * 1024;
 const MAX_SHOWN = 4_000_000;
 /** The prefix of Kubernetes protobuf values (k8s.io/apimachinery: serializer/protobuf). */
 const KUBERNETES = Buffer.from('k8s\0');
+/** kube-apiserver's encryption at rest writes the provider and the name of its key first. */
+const ENCRYPTED = /^k8s:enc:(\w+):v\d+:([!-9;-~]+):/;
 
-type Shown = Omit<ValueResponse, 'facts' | 'revision' | 'isStale'>;
-
-export const isKubernetes = (value: Uint8Array): boolean =>
+const isKubernetes = (value: Uint8Array): boolean =>
   KUBERNETES.equals(value.subarray(0, KUBERNETES.length));
 
 /** Returns undefined for other values and for unknown types. */
@@ -28,35 +27,58 @@ async function decoded(value: Uint8Array): Promise<StoredObject> {
   return decodeObject(value.subarray(KUBERNETES.length));
 }
 
-interface Forms {
+interface Forms extends Pick<ShownValue, 'type' | 'reason' | 'isKubernetes'> {
   /** Best first. */
   readonly forms: Partial<Record<Form, () => string>>;
-  readonly type?: string;
 }
 
+const namesOf = ({ forms }: Forms): Form[] => Object.keys(forms) as Form[]; // it has no other keys
+
 /** @param wanted falls back to the best format if unavailable */
-export async function showValue(value: Uint8Array, wanted: Form | undefined): Promise<Shown> {
-  const { forms, type } = await formsOf(value);
-  const names = Object.keys(forms) as Form[]; // formsOf uses only Form keys
-  const form = wanted !== undefined && names.includes(wanted) ? wanted : names[0]!;
-  const whole = forms[form]!();
-  const isCut = form === 'hex' ? value.length > MAX_DUMPED_BYTES : whole.length > MAX_SHOWN;
-  return {
-    forms: names,
-    form,
-    isCut,
-    shown: whole.slice(0, MAX_SHOWN),
-    ...(type !== undefined && { type }),
-  };
+export async function showValue(value: Uint8Array, wanted: Form | undefined): Promise<ShownValue> {
+  const found = await formsOf(value);
+  const forms = namesOf(found);
+  const form = wanted !== undefined && forms.includes(wanted) ? wanted : forms[0]!;
+  const isHex = form === 'hex';
+  const text = isHex ? dump(value.subarray(0, MAX_DUMPED_BYTES)) : found.forms[form]!();
+  const omitted = Math.max(0, isHex ? value.length - MAX_DUMPED_BYTES : text.length - MAX_SHOWN);
+  return { ...found, forms, form, omitted, shown: text.slice(0, MAX_SHOWN) };
+}
+
+/**
+ * Two different values, complete and in the best format in which they differ.
+ * @returns in `isSubtle`, whether they look the same in their best format
+ */
+export async function differentTexts(
+  old: Uint8Array,
+  current: Uint8Array,
+): Promise<{ before: string; after: string; isSubtle: boolean }> {
+  const sides = [old, current].map(async (value) =>
+    value.length > 0 ? formsOf(value) : undefined,
+  );
+  const [first, second] = await Promise.all(sides);
+  const shared = namesOf(second ?? first!).filter((form) => !first || form in first.forms);
+  for (const form of shared) {
+    const [before = '', after = ''] = [first, second].map(
+      (side) => side && `${side.forms[form]!()}\n`,
+    );
+    if (before !== after) return { before, after, isSubtle: form !== shared[0] };
+  }
+  throw new Error('the values are equal');
 }
 
 async function formsOf(value: Uint8Array): Promise<Forms> {
-  const hex = (): string => dump(value.subarray(0, MAX_DUMPED_BYTES));
+  const hex = (): string => dump(value);
+  const [, provider, name] = ENCRYPTED.exec(Buffer.from(value.subarray(0, 300)).toString()) ?? [];
+  if (provider !== undefined) {
+    const reason = `This Kubernetes object is encrypted with ${provider} and the key ${name}. Read it with kubectl.`;
+    return { forms: { hex }, reason, isKubernetes: true };
+  }
   if (isKubernetes(value)) {
-    const { type, object } = await decoded(value);
-    if (object === undefined) return { forms: { hex }, type };
+    const { object, ...about } = await decoded(value);
     const json = (): string => JSON.stringify(object, undefined, 2);
-    return { forms: { yaml: () => yamlOf(withoutManagers(object)), json, hex }, type };
+    const readable = object && { yaml: () => yamlOf(withoutManagers(object)), json };
+    return { ...about, forms: { ...readable, hex }, isKubernetes: true };
   }
   const text = textFromUtf8(value);
   if (text === undefined) return { forms: { hex } };
@@ -78,7 +100,7 @@ async function formsOf(value: Uint8Array): Promise<Forms> {
 function objectOf(text: string): object | undefined {
   if (!/^\s*[{[]/.test(text)) return undefined;
   try {
-    return parseExactJson(text, /^-?\d{16,}$/) as object; // it starts with { or [
+    return exactJson(text) as object; // it starts with { or [
   } catch {
     return undefined;
   }
@@ -98,9 +120,6 @@ function withoutManagers(object: object): object {
   if (!('metadata' in object) || typeof object.metadata !== 'object') return object;
   return { ...object, metadata: { ...object.metadata, managedFields: undefined } };
 }
-
-const yamlOf = (object: object): string =>
-  stringify(object, { lineWidth: 0, aliasDuplicateObjects: false });
 
 const TOKENS = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 

@@ -43,7 +43,7 @@ export function diagnose(seen: Observation): Finding[] {
     ...(handshakes.length > 0 && bestView(seen)?.canCommit !== true ? [] : quorumFindings(seen)),
     ...(seen.members.length > 0 ? membership(seen) : []),
     ...linkFindings(seen),
-    ...contents(responded),
+    ...dataFindings(responded),
     ...seen.endpoints.flatMap((one) => dataCheckFindings(one, seen)),
     ...responded.flatMap((one) => member(one, nameOf(one, seen.members))),
     ...certificateFindings(seen),
@@ -136,13 +136,16 @@ function leaders({ endpoints }: Observation): Finding[] {
 }
 
 /** All members must have the same hash at the same revision. */
-function contents(responded: readonly EndpointObservation[]): Finding[] {
-  // Identical data hashes differently while a compaction has reached only some members.
-  const comparable = Map.groupBy(
-    responded.filter((one) => one.hash !== undefined),
+export const dataFindings = (endpoints: readonly EndpointObservation[]): Finding[] =>
+  comparableGroups(endpoints).flatMap(difference);
+
+/** Identical data hashes differently while a compaction has reached only some members. */
+export function comparableGroups(endpoints: readonly EndpointObservation[]) {
+  const groups = Map.groupBy(
+    endpoints.filter((one) => one.hash !== undefined),
     ({ hash }) => `${hash?.hashRevision} ${hash?.compactRevision}`,
   );
-  return [...comparable.values()].flatMap(difference);
+  return [...groups.values()];
 }
 
 function difference(hashed: readonly EndpointObservation[]): Finding[] {

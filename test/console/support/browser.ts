@@ -1,7 +1,13 @@
 // Opens the console in the system's Chromium with Playwright, and names its controls as a user sees
 // them.
 import { existsSync } from 'node:fs';
-import { chromium, type Browser, type Locator, type Page } from 'playwright-core';
+import {
+  chromium,
+  type Browser,
+  type BrowserContext,
+  type Locator,
+  type Page,
+} from 'playwright-core';
 import { expect } from 'vitest';
 
 const CHROMIUM = '/usr/bin/chromium';
@@ -42,20 +48,35 @@ export class ConsolePage {
     });
   }
 
-  static async open(
-    browser: Browser,
-    url: string,
-    options: Parameters<Browser['newPage']>[0] = {},
-  ): Promise<ConsolePage> {
-    const viewport = { width: 1280, height: 800 };
-    const page = new ConsolePage(await browser.newPage({ viewport, ...options }));
+  /** The tabs of one context share its connections. */
+  static async open(browser: Browser | BrowserContext, url: string): Promise<ConsolePage> {
+    const page = new ConsolePage(await browser.newPage());
     await page.tab.goto(url);
     return page;
   }
 
-  /** The visible text of the first element that matches. */
+  /** The text of the first visible element that matches. */
   async text(selector = 'body'): Promise<string> {
-    return (await this.tab.locator(selector).allInnerTexts())[0] ?? '';
+    return (await this.tab.locator(selector).filter({ visible: true }).allInnerTexts())[0] ?? '';
+  }
+
+  async go(place: string): Promise<void> {
+    await this.tab.evaluate(`location.hash = ${JSON.stringify(place)}`);
+  }
+
+  async search(mode: string, text: string): Promise<void> {
+    await this.field('Search mode').selectOption({ label: mode });
+    await this.field('Search').fill(text);
+    await this.tab.keyboard.press('Enter');
+  }
+
+  clipboard(): Promise<string> {
+    return this.tab.evaluate('navigator.clipboard.readText()');
+  }
+
+  /** Waits until the text is gone. */
+  async misses(unwanted: string | RegExp, selector = 'body'): Promise<void> {
+    await expect.poll(() => this.text(selector), { timeout: TIMEOUT_MS }).not.toMatch(unwanted);
   }
 
   /** Waits until the text is visible. */
@@ -79,7 +100,7 @@ export class ConsolePage {
   /** The input, text area or drop-down with this label. */
   field(label: string): Locator {
     const fields = this.tab.locator('input, textarea, select');
-    return fields.and(this.tab.getByLabel(label, { exact: true }));
+    return fields.and(this.tab.getByLabel(label, { exact: true })).filter({ visible: true });
   }
 
   /** Clicks a button that opens a file chooser, and selects this file. */

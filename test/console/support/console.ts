@@ -15,8 +15,14 @@ export class ConsoleProcess {
   }
 
   static async start(endpoints: readonly string[], ...flags: string[]): Promise<ConsoleProcess> {
-    const args = ['console', '--endpoints', endpoints.join(','), ...flags];
-    const child = spawn(BINARY, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+    return ConsoleProcess.startIn('.', '--endpoints', endpoints.join(','), ...flags);
+  }
+
+  static async startIn(cwd: string, ...flags: string[]): Promise<ConsoleProcess> {
+    const child = spawn(BINARY, ['console', ...flags], {
+      cwd,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     for await (const line of createInterface({ input: child.stdout })) {
       const url = /http:\S+/.exec(line)?.[0];
       if (url !== undefined) return new ConsoleProcess(url, child);

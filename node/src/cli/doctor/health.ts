@@ -2,8 +2,9 @@
 import { formatId } from '../../base/index.ts';
 import { archiveSummary } from '../../client/archive-summary.ts';
 import type { Member } from '../../client/index.ts';
-import type { Health, MemberHealth } from '../../console/index.ts';
-import { diagnose } from '../../status/diagnose.ts';
+import type { Comparison, Health, MemberHealth } from '../../console/index.ts';
+import { comparableGroups, dataFindings } from '../../status/diagnose.ts';
+import type { Finding } from '../../status/finding.ts';
 import { roleOf } from '../../status/member-notes.ts';
 import type {
   BackupObservation,
@@ -12,16 +13,35 @@ import type {
 } from '../../status/observation.ts';
 import { responds } from '../../status/rejections.ts';
 
-export function healthOf(seen: Observation): Health {
+export function healthOf(seen: Observation, findings: readonly Finding[]): Health {
   const { archive, backup, secondaryBackup, hasQuorum, endpoints } = seen;
   return {
     hasQuorum,
-    findings: diagnose(seen),
+    findings,
     members: endpoints.map((one) => memberOf(one, seen)),
     archive: archive && archiveSummary(archive),
     backup: backup && backupOf(backup),
     secondaryBackup: secondaryBackup && backupOf(secondaryBackup),
   };
+}
+
+/** Claims equality only for the members whose hashes could be compared. */
+export function comparisonOf({ endpoints, members }: Observation): Comparison {
+  const findings = dataFindings(endpoints);
+  if (findings.length > 0) return { summary: 'The members have different data.', findings };
+  const groups = comparableGroups(endpoints).filter((all) =>
+    all.every((one) => one.hash?.hash === all[0]?.hash?.hash),
+  );
+  const [largest = []] = groups.sort((a, b) => b.length - a.length);
+  const count = new Set(largest.map(({ status }) => status?.header.memberId)).size;
+  const same = `had the same data at revision ${largest[0]?.hash?.hashRevision}.`;
+  if (count > 1 && count >= members.length) return { summary: `All members ${same}`, findings };
+  const reasons = new Set(endpoints.flatMap(({ error, hashError }) => error ?? hashError ?? []));
+  const result =
+    count > 1
+      ? `${count} of ${members.length} members ${same} The others could not be compared.`
+      : 'No two members could be compared.';
+  return { summary: [result, ...reasons].join(' '), findings };
 }
 
 const backupOf = ({ lastVerifiedMs, lastError }: BackupObservation) => ({

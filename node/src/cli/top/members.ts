@@ -17,6 +17,9 @@ export interface MemberReport {
   readonly problem: string | undefined;
 }
 
+/** The members do not report usage to this user, however often it asks. */
+export class NoUsageError extends Error {}
+
 interface Target {
   readonly name: string;
   /** Tried in order. */
@@ -139,7 +142,7 @@ const isUnreachable = ({ report, error }: QueryResult): boolean =>
   report === undefined && !isUnsupported(error) && !isAuthError(error);
 
 const authError = (error: unknown): Error =>
-  new Error(
+  new NoUsageError(
     `${messageOf(error)}: with authentication enabled, only root can read usage (--user root)`,
   );
 
@@ -148,7 +151,7 @@ function failureOf(responses: readonly QueryResult[]): Error {
   const refused = responses.find(({ error }) => isAuthError(error));
   if (refused !== undefined) return authError(refused.error);
   if (responses.some(({ error }) => isUnsupported(error)))
-    return new Error(
+    return new NoUsageError(
       'this cluster runs etcd, which does not track usage: only Binnacle members report it',
     );
   return new Error(responses.map(({ name, problem }) => `${name} ${problem}`).join('; '));

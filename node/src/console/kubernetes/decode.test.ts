@@ -23,7 +23,8 @@ test('corrupt data is reported without throwing', () => {
       const bytes = Buffer.from(whole);
       for (const [at, byte] of changes) bytes[at] = byte;
       decodeObject(bytes.subarray(0, changes[0]![0]));
-      return typeof decodeObject(bytes).type === 'string';
+      const { object, reason } = decodeObject(bytes);
+      return (object === undefined) !== (reason === undefined);
     }),
   );
 });

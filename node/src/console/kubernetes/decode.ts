@@ -1,32 +1,37 @@
 // Decodes the protobuf that Kubernetes stores into objects as its API shows them.
 import { durationText } from '../../base/humanize.ts';
 import { Reader } from '../../wire/index.ts';
+import { exactJson } from '../exact-json.ts';
 import { fieldsOf, packageOf, type Field } from './schema.ts';
 
 export interface StoredObject {
   /** For example `apps/v1 Deployment`. */
-  readonly type: string;
-  /** Undefined if the type comes from a newer Kubernetes version, or the data is corrupt. */
-  readonly object: object | undefined;
+  readonly type?: string;
+  readonly object?: object;
+  /** Why there is no object. */
+  readonly reason?: string;
 }
 
 type Values = Record<string, unknown>;
 
+const DAMAGED = 'This Kubernetes object cannot be decoded, because it is truncated or damaged.';
+const UNKNOWN = 'The console does not know this type of Kubernetes object. Read it with kubectl.';
+
 /** @param bytes the data after `k8s\0`: a runtime.Unknown from k8s.io/apimachinery */
 export function decodeObject(bytes: Uint8Array): StoredObject {
-  let apiVersion = '';
-  let kind = '';
+  let known = {};
   try {
     const envelope = messageOf(bytes, 'runtime/Unknown');
-    ({ apiVersion, kind } = envelope as { apiVersion: string; kind: string }); // from its TypeMeta
-    const type = `${apiVersion} ${kind}`;
+    const { apiVersion, kind } = envelope; // from its TypeMeta
+    if (typeof apiVersion !== 'string' || typeof kind !== 'string') return { reason: DAMAGED };
+    known = { type: `${apiVersion} ${kind}` };
     const name = packageOf(apiVersion);
     if (name === undefined || fieldsOf(`${name}/${kind}`) === undefined)
-      return { type, object: undefined };
+      return { ...known, reason: UNKNOWN };
     const raw = envelope['raw'] as Uint8Array; // its only bytes field
-    return { type, object: { apiVersion, kind, ...messageOf(raw, `${name}/${kind}`) } };
+    return { ...known, object: { apiVersion, kind, ...messageOf(raw, `${name}/${kind}`) } };
   } catch {
-    return { type: `${apiVersion} ${kind}`, object: undefined };
+    return { ...known, reason: DAMAGED };
   }
 }
 
@@ -138,7 +143,7 @@ function jsonOf(bytes: Uint8Array | undefined): unknown {
   if (bytes === undefined || bytes.length === 0) return null;
   const text = Buffer.from(bytes).toString();
   try {
-    return JSON.parse(text);
+    return exactJson(text);
   } catch {
     return text;
   }

@@ -4,6 +4,7 @@ import type { Problem } from '../messages.ts';
 
 export class CallError extends Error {
   readonly problem: Problem;
+  readonly atMs = Date.now();
 
   constructor(problem: Problem) {
     super(problem.message);
@@ -17,10 +18,16 @@ export interface CallOptions {
   readonly body?: BodyInit;
 }
 
-/**
- * Ends silently if aborted.
- * @throws CallError
- */
+/** Any other error is that of a lost connection. */
+export const problemOf = (error: unknown): Problem =>
+  error instanceof CallError
+    ? error.problem
+    : {
+        kind: 'quorum',
+        message: 'The console is not responding.',
+        advice: 'It may have been stopped. Start it again, and open its new URL: binnacle console',
+      };
+
 export async function* lines<Line>(
   name: string,
   parameters: object,
@@ -28,26 +35,17 @@ export async function* lines<Line>(
 ): AsyncGenerator<Line, void, void> {
   try {
     const response = await request(name, parameters, options);
-    if (response.body === null) return;
     let rest = '';
-    for await (const text of response.body.pipeThrough(new TextDecoderStream())) {
-      const parts = (rest + text).split('\n');
-      rest = parts.pop() ?? '';
+    for await (const text of response.body!.pipeThrough(new TextDecoderStream())) {
+      const parts = text.split('\n');
+      parts[0] = rest + parts[0];
+      rest = parts.pop()!;
       for (const part of parts) yield checked<Line>(part);
     }
   } catch (error) {
-    if (options.signal?.aborted) return;
-    if (error instanceof CallError) throw error;
-    throw consoleGone();
+    throw new CallError(problemOf(error));
   }
 }
-
-export const consoleGone = (): CallError =>
-  new CallError({
-    kind: 'other',
-    message: 'The console is not responding.',
-    advice: 'It may have been stopped. Start it again: binnacle console',
-  });
 
 /**
  * For calls that return a single line.
@@ -58,8 +56,11 @@ export async function call<Result>(
   parameters: object = {},
   options: CallOptions = {},
 ): Promise<Result> {
-  for await (const response of lines<Result>(name, parameters, options)) return response;
-  throw new CallError({ kind: 'other', message: 'The console returned an empty response.' });
+  let result: Result | undefined;
+  // Reading to the end keeps the connection usable.
+  for await (result of lines<Result>(name, parameters, options));
+  if (result === undefined) throw new CallError(problemOf(undefined));
+  return result;
 }
 
 export function request(
@@ -75,7 +76,8 @@ export function request(
   });
 }
 
-function checked<Line>(text: string): Line {
+/** @throws CallError if the line reports a problem */
+export function checked<Line>(text: string): Line {
   const value = JSON.parse(text) as Line | { problem: Problem };
   if (typeof value === 'object' && value !== null && 'problem' in value)
     throw new CallError(value.problem);

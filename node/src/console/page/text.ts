@@ -28,17 +28,30 @@ export function spanText(seconds: number): string {
   return `${Math.floor(hours / 24)} days`;
 }
 
-/** Control characters, bidirectional formatting characters, and invalid bytes (see key-text.ts). */
-const UNSEEN =
-  // oxlint-disable-next-line no-control-regex -- matches control characters on purpose
-  /[\0-\x1f\x7f-\x9f\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff\udc80-\udcff]/gu;
+/**
+ * Control and format characters, invalid bytes (see key-text.ts), and a backslash that would be
+ * taken for an escape.
+ */
+const UNSEEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\udc80-\udcff]|\\(?=x\p{AHex}{2}|u\{\p{AHex}+\})/gu;
+const ESCAPE = /\\(?:x(\p{AHex}{2})|u\{(10\p{AHex}{4}|\p{AHex}{1,5})\})/gu;
+const INVALID_BYTE = 0xdc00;
 
-/** Escapes invisible characters, so that different keys never look the same. */
+/** Escapes bytes as `\xff` and characters as `\u{200b}`, so that different keys never look the same. */
 export function keyLabel(key: KeyText): string {
   return key.replace(UNSEEN, (character) => {
-    const code = character.charCodeAt(0);
-    if (code >= 0xdc80 && code <= 0xdcff) return `\\x${(code - 0xdc00).toString(16)}`;
-    return code < 0x100 ? `\\x${code.toString(16).padStart(2, '0')}` : `\\u${code.toString(16)}`;
+    const code = character.codePointAt(0)!;
+    const isByte = code < 0x80 || !character.isWellFormed();
+    return isByte
+      ? `\\x${(code & 0xff).toString(16).padStart(2, '0')}`
+      : `\\u{${code.toString(16)}}`;
+  });
+}
+
+/** The inverse of `keyLabel`, for what users type. */
+export function keyFromLabel(label: string): KeyText {
+  return label.replace(ESCAPE, (_, byte: string | undefined, character: string) => {
+    const code = Number.parseInt(byte ?? character, 16);
+    return String.fromCodePoint(byte !== undefined && code >= 0x80 ? INVALID_BYTE + code : code);
   });
 }
 

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { squarified } from './treemap.ts';
-import { commonPrefix } from './usage-view.ts';
+import { commonPrefix, squarified } from './treemap.ts';
 
 test('areas are proportional to their sizes and stay within the bounds', () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 1_000_000 }), { minLength: 1, maxLength: 60 });

@@ -66,3 +66,11 @@ function worstOf(row: readonly number[], scale: number, side: number): number {
   };
   return Math.max(ratio(row[0]!), ratio(row.at(-1)!)); // the row is non-empty and sorted
 }
+
+/** The common prefix up to a slash, which labels omit to save space. */
+export function commonPrefix(names: readonly string[]): string {
+  const parentOf = (name: string): string => name.slice(0, name.slice(0, -1).lastIndexOf('/') + 1);
+  let shared = parentOf(names[0] ?? '');
+  while (!names.every((name) => name.startsWith(shared))) shared = parentOf(shared);
+  return shared;
+}

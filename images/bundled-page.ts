@@ -1,0 +1,5 @@
+// Replaces node/src/console/page-files.ts in the bundle, which contains the console's built page.
+import { readFile } from 'node:fs/promises';
+
+export const pageFile = (name: string): Promise<Uint8Array> =>
+  readFile(new URL(`./binnacle-console-${name}`, import.meta.url));

@@ -1,0 +1,22 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { partsWithin, type KeyRange } from './rights.ts';
+
+/** An end of 0 is open. */
+const range = fc
+  .tuple(fc.integer({ min: 1, max: 9 }), fc.nat(9))
+  .map(([key, end]) => ({ key: Uint8Array.of(key), rangeEnd: Uint8Array.of(end) }));
+
+const has = (n: number) => (one: KeyRange) => one.key[0]! <= n && n < (one.rangeEnd[0] || Infinity);
+
+test('the parts contain each wanted and readable key once, and no other', () => {
+  const property = fc.property(range, fc.array(range), (wanted, readable) => {
+    const parts = partsWithin(
+      wanted,
+      readable.toSorted((a, b) => a.key[0]! - b.key[0]!),
+    );
+    for (let n = 1; n <= 10; n++)
+      expect(parts.filter(has(n))).toHaveLength(Number(has(n)(wanted) && readable.some(has(n))));
+  });
+  fc.assert(property);
+});

@@ -1,0 +1,102 @@
+// Live, Leases and Usage count what they leave out, and name things for what they are.
+import { expect } from 'vitest';
+import { browserTest, putMany, startMember } from './support/fixture.ts';
+
+browserTest('Live counts what a pause hides, and what it no longer lists', async () => {
+  const { client, open } = await startMember();
+  const page = await open('#live/');
+  await page.sees('No changes yet');
+  await client.put('old/a', '');
+  await page.sees('old/a', '.list');
+  await page.click('Pause');
+  await putMany(client, 27_000, (i) => `new/${i}`);
+  await page.sees(/27,001 changes[^]*The newest 27,000 are hidden by the pause/);
+  await page.click('Resume');
+  await page.sees(/The oldest 7,001 are no longer listed[^]*new\/26999/);
+
+  await page.click('Pause');
+  await page.field('Key prefix').fill('other/');
+  await page.click('Watch');
+  await page.sees('No changes yet');
+  expect(await page.text('.list')).toBe('');
+});
+
+browserTest('Live continues its list after Back, and reports a gap', async () => {
+  const { client, open } = await startMember();
+  const page = await open('#live/');
+  await page.sees('No changes yet');
+  await client.put('first', '');
+  await page.click('first');
+  await page.sees('first', '.key-panel');
+  await client.put('second', '');
+  await page.tab.goBack();
+  await page.sees(/second[^]*first/, '.list');
+
+  await page.click('Health');
+  await page.sees('Members');
+  await client.put('lost', '');
+  await client.compact((await client.put('lost', '')).revision);
+  await client.put('third', '');
+  await page.click('Live');
+  await page.sees(/revisions? (was|were) compacted before being read[^]*third[^]*second/);
+});
+
+browserTest('Leases tells locks from other keys, and follows a revocation', async () => {
+  const { client, open } = await startMember();
+  const grant = async () => (await client.leases.grant(600)).id;
+  const join = async (name: string, value = ''): Promise<bigint> => {
+    const lease = await grant();
+    await client.put(`${name}/${lease.toString(16)}`, value, { lease });
+    return lease;
+  };
+  const [holder, waiter] = [await join('zone'), await join('zone')];
+  await putMany(client, 60, (i) => `attached/${i}`, holder);
+  await join('zone/nested');
+  for (const address of ['10.0.0.1', '10.0.0.2']) await join('services', address);
+  await Promise.all(Array.from({ length: 2_000 }, grant));
+
+  const page = await open(`#leases/${holder.toString(16)}`);
+  const card = (name: string) => `article:has(bdi:text-is("${name}"))`;
+  const [first, second] = [holder, waiter].map((id) => `lease ${id.toString(16)}`);
+  await page.sees(new RegExp(`${first} \\(holder\\)\\s+${second} \\(waiting\\)$`), card('zone/'));
+  await page.sees(/\(holder\)$/, card('zone/nested/'));
+  expect(await page.text(card('services/'))).not.toMatch(/waiting|holder/);
+
+  await page.click('Revoke …', '.wanted');
+  await page.sees(/61 keys will be deleted[^]*lock or election zone\/[^]*attached\/59/, 'dialog');
+  await client.put('attached/late', '', { lease: holder });
+  await page.click('Revoke', 'dialog');
+  await page.sees(/0 keys were deleted[^]*have changed since the preview/, 'dialog');
+  await page.click('Close', 'dialog');
+  await page.click('Revoke …', '.wanted');
+  await page.click('Revoke', 'dialog');
+  await page.sees('62 keys were deleted.');
+  await page.sees(`${second} (holder)`);
+  await client.leases.revoke(waiter);
+  await page.misses(second!);
+});
+
+browserTest('Usage finds the largest key, and every row can be opened', async () => {
+  const { client, open } = await startMember();
+  await putMany(client, 12_000, (i) => `flat/${10_000 + i}`);
+  await client.put('flat/21999', Buffer.alloc(900_000));
+  await client.put('plain', 'key');
+  const page = await open('#usage/');
+  await page.sees(/flat\/\s+1.4 MB/, '.table');
+  await page.click('flat/', '.table');
+  await page.sees(/^Prefix.*\s+21999\s+900 kB/, '.table');
+  await page.click('all others', '.table');
+  await page.sees(/after the 300 largest[^]*10299/);
+  await page.misses('21999');
+  await page.click('All keys');
+  await page.click('keys without a slash', '.table');
+  await page.sees(/^Prefix.*\s+plain\s+8 B.*\s*$/, '.table');
+});
+
+browserTest('Usage shows history that remains after all keys are deleted', async () => {
+  const { client, open } = await startMember();
+  await client.put('logs/a', Buffer.alloc(500_000));
+  await client.delete('logs/a');
+  const page = await open('#usage/');
+  await page.sees(/logs\/\s+0 B\s+500 kB/, '.table');
+});
