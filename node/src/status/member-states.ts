@@ -7,7 +7,7 @@ import type { EndpointObservation, Observation } from './observation.ts';
 import { isReachable } from './rejections.ts';
 import { quorumServes, votersOf } from './views.ts';
 import { stateFinding, type Finding } from './finding.ts';
-import { STATES } from './states.ts';
+import { FREE_MEMORY, STATES } from './states.ts';
 
 /** Rejections start slightly below 1, because the request itself counts too. */
 const MEMORY_FULL = 0.98;
@@ -69,7 +69,7 @@ function endpointFindings(one: EndpointObservation, seen: Observation): Finding[
   if (memoryUsage >= MEMORY_WARNING && memoryUsage < MEMORY_FULL)
     warn(
       `${name}: ${usage}; at 100% it rejects writes that add keys or leases`,
-      'see docs/alerts/memory-near-limit.md',
+      `${FREE_MEMORY}; see docs/alerts/memory-near-limit.md`,
     );
   return findings;
 }

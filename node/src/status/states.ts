@@ -23,7 +23,7 @@ const DIVERGED = 'see docs/tasks/diverged-member.md';
 const WITHOUT_QUORUM =
   'Without a quorum, run `binnacle recover`, which continues from the newest remaining disk and gives up the writes that only the lost disks had';
 const START_OR_REMOVE = `start those members. If one is permanently lost and the others have a quorum, remove it. ${WITHOUT_QUORUM}`;
-const FREE_MEMORY =
+export const FREE_MEMORY =
   'delete unneeded keys, then one more key (a compaction keeps the latest deletions), and check again for the new revision. Then run `binnacle ctl compaction REVISION --physical`, or give the members more memory';
 
 /** States that members report themselves. */

@@ -130,7 +130,13 @@ test('a member has less memory than its peers', async () => {
     const { header } = await operator.on(m1, (client) =>
       client.delete(`filler/${via === m3 ? 0 : 1}`),
     );
-    await operator.follows(await operator.sees(state, `compaction ${header.revision} `));
+    // The deletions may have turned the state into a warning.
+    const finding = await operator.finds(
+      (all) =>
+        all.find((one) => one.state === state) ?? all.find((one) => one.what.includes('at 100%')),
+    );
+    expect(finding.advice).toContain(`compaction ${header.revision} `);
+    await operator.follows(finding);
     await operator.hasHealthyCluster();
   }
   await operator.sees('memory-rejections', 'more memory');

@@ -21,7 +21,9 @@ test('a full database, a limit and a blocked audit log', { timeout: TEST_MS }, a
     (await operator.on(m1, (one) => one.delete('junk'))).header.revision;
   await fill();
   await operator.sees('nospace-quota', 'delete unneeded');
-  await operator.follows(await operator.sees('nospace-quota', `compaction ${await deleteJunk()} `));
+  await operator.follows(
+    await operator.sees('nospace-quota', `compaction ${await deleteJunk()}\``),
+  );
   await operator.hasHealthyCluster();
 
   await fill();
