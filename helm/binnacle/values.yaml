@@ -549,6 +549,83 @@ bootstrap:
       # under one of extraVolumeMounts.
       keyFile: ""
 
+# Following another cluster, and taking over from it.
+standby:
+  # Follow the archive of another cluster, and serve no client until promoted. A change restarts the
+  # members.
+  from:
+    # Where the source's archive is stored. The members need only read access.
+    destination:
+      # Source type: none (not a standby), backup (use backup.destination), or volume, s3, azure,
+      # gcs or directory for another location.
+      kind: none
+      # Settings for kind: volume.
+      volume:
+        # PersistentVolumeClaim that holds the backups. It is mounted read-only.
+        existingClaim: ""
+      # Settings for kind: s3.
+      s3:
+        # Bucket name.
+        bucket: ""
+        # Object key prefix. Defaults to <namespace>/<name>/ of standby.from.cluster.
+        prefix: ""
+        # URL of an S3-compatible store. Empty uses Amazon S3.
+        endpoint: ""
+        # Bucket region.
+        region: us-east-1
+        # Use path-style URLs instead of virtual-hosted-style URLs.
+        forcePathStyle: true
+        # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty uses the credentials that
+        # the platform provides to the members' pods.
+        credentialsSecret: ""
+      # Settings for kind: azure.
+      azure:
+        # Storage account name.
+        account: ""
+        # Container name.
+        container: ""
+        # Object key prefix. Defaults to <namespace>/<name>/ of standby.from.cluster.
+        prefix: ""
+        # URL of the account's Blob service. Empty uses the public Azure cloud.
+        endpoint: ""
+        # Secret with the same entries as for backup.destination.azure. Empty uses the credentials
+        # that the platform provides to the members' pods.
+        credentialsSecret: ""
+      # Settings for kind: gcs.
+      gcs:
+        # Bucket name.
+        bucket: ""
+        # Object key prefix. Defaults to <namespace>/<name>/ of standby.from.cluster.
+        prefix: ""
+        # URL of a private or regional endpoint. Empty uses storage.googleapis.com.
+        endpoint: ""
+        # Secret whose "key.json" entry holds a service account key. Empty uses the credentials that
+        # the platform provides to the members' pods.
+        credentialsSecret: ""
+      # Path for kind: directory. It is relative to cluster.yaml or, on Kubernetes, under one of
+      # extraVolumeMounts.
+      path: ""
+    # Cluster to follow, as NAMESPACE/NAME (NAME for a local cluster). Defaults to the only cluster
+    # stored at the destination.
+    cluster: ""
+    # Timeline to follow. Empty follows the source's current one.
+    timeline: ""
+    # Encryption keys of the source, if they differ from backup.encryption.
+    encryption:
+      # Secret whose "key" entry holds the encryption keys, one per line. The last key encrypts, and
+      # any key can decrypt. Empty disables client-side encryption.
+      secret: ""
+      # Key file to use instead of a Secret. The path is relative to cluster.yaml or, on Kubernetes,
+      # under one of extraVolumeMounts.
+      keyFile: ""
+  # Promote this standby. planned waits until the source has stepped down for it, and loses nothing.
+  # forced does not wait, and loses the writes that were not archived; it also undoes stepDownFor.
+  # One of none, planned, forced.
+  promote: none
+  # Stop serving clients permanently, so that this standby can be promoted: NAMESPACE/NAME (NAME for
+  # a local cluster). Removing the setting does not undo it.
+  stepDownFor: ""
+
 # Automatic compaction of key history.
 autoCompaction:
   # Compaction mode. With none, history is kept until a client compacts it, as kube-apiserver does.

@@ -65,6 +65,8 @@ export interface ClusterArgs {
   backup?: BackupArgs;
   /** How a cluster without data starts. */
   bootstrap?: BootstrapArgs;
+  /** Following another cluster, and taking over from it. */
+  standby?: StandbyArgs;
   /** Automatic compaction of key history. */
   autoCompaction?: AutoCompactionArgs;
   /** Audit logging. */
@@ -1116,6 +1118,146 @@ export interface BootstrapGcsArgs {
    */
   credentialsSecret?: Input<string>;
 }
+
+/** Following another cluster, and taking over from it. */
+export interface StandbyArgs {
+  /**
+   * Follow the archive of another cluster, and serve no client until promoted. A change
+   * restarts the members.
+   */
+  from?: StandbyFromArgs;
+  /**
+   * Promote this standby. planned waits until the source has stepped down for it, and loses
+   * nothing. forced does not wait, and loses the writes that were not archived; it also undoes
+   * stepDownFor. Default: none.
+   */
+  promote?: Input<Promotion>;
+  /**
+   * Stop serving clients permanently, so that this standby can be promoted: NAMESPACE/NAME
+   * (NAME for a local cluster). Removing the setting does not undo it.
+   */
+  stepDownFor?: Input<string>;
+}
+
+/**
+ * Follow the archive of another cluster, and serve no client until promoted. A change restarts
+ * the members.
+ */
+export interface StandbyFromArgs {
+  /** Where the source's archive is stored. The members need only read access. */
+  destination?: StandbyDestinationArgs;
+  /**
+   * Cluster to follow, as NAMESPACE/NAME (NAME for a local cluster). Defaults to the only
+   * cluster stored at the destination.
+   */
+  cluster?: Input<string>;
+  /** Timeline to follow. Empty follows the source's current one. */
+  timeline?: Input<string>;
+  /** Encryption keys of the source, if they differ from backup.encryption. */
+  encryption?: EncryptionArgs;
+}
+
+/** Where the source's archive is stored. The members need only read access. */
+export interface StandbyDestinationArgs {
+  /**
+   * Source type: none (not a standby), backup (use backup.destination), or volume, s3, azure,
+   * gcs or directory for another location. Default: none.
+   */
+  kind?: StandbyKind;
+  /** Settings for kind: volume. */
+  volume?: StandbyVolumeArgs;
+  /** Settings for kind: s3. */
+  s3?: StandbyS3Args;
+  /** Settings for kind: azure. */
+  azure?: StandbyAzureArgs;
+  /** Settings for kind: gcs. */
+  gcs?: StandbyGcsArgs;
+  /**
+   * Path for kind: directory. It is relative to cluster.yaml or, on Kubernetes, under one of
+   * extraVolumeMounts.
+   */
+  path?: Input<string>;
+}
+
+/**
+ * Source type: none (not a standby), backup (use backup.destination), or volume, s3, azure, gcs
+ * or directory for another location.
+ */
+export const StandbyKind = {
+  none: 'none',
+  backup: 'backup',
+  volume: 'volume',
+  s3: 's3',
+  azure: 'azure',
+  gcs: 'gcs',
+  directory: 'directory',
+} as const;
+export type StandbyKind = (typeof StandbyKind)[keyof typeof StandbyKind];
+
+/** Settings for kind: volume. */
+export interface StandbyVolumeArgs {
+  /** PersistentVolumeClaim that holds the backups. It is mounted read-only. */
+  existingClaim?: string;
+}
+
+/** Settings for kind: s3. */
+export interface StandbyS3Args {
+  /** Bucket name. */
+  bucket?: Input<string>;
+  /** Object key prefix. Defaults to <namespace>/<name>/ of standby.from.cluster. */
+  prefix?: Input<string>;
+  /** URL of an S3-compatible store. Empty uses Amazon S3. */
+  endpoint?: Input<string>;
+  /** Bucket region. Default: us-east-1. */
+  region?: Input<string>;
+  /** Use path-style URLs instead of virtual-hosted-style URLs. Default: true. */
+  forcePathStyle?: Input<boolean>;
+  /**
+   * Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty uses the credentials that
+   * the platform provides to the members' pods.
+   */
+  credentialsSecret?: Input<string>;
+}
+
+/** Settings for kind: azure. */
+export interface StandbyAzureArgs {
+  /** Storage account name. */
+  account?: Input<string>;
+  /** Container name. */
+  container?: Input<string>;
+  /** Object key prefix. Defaults to <namespace>/<name>/ of standby.from.cluster. */
+  prefix?: Input<string>;
+  /** URL of the account's Blob service. Empty uses the public Azure cloud. */
+  endpoint?: Input<string>;
+  /**
+   * Secret with the same entries as for backup.destination.azure. Empty uses the credentials
+   * that the platform provides to the members' pods.
+   */
+  credentialsSecret?: Input<string>;
+}
+
+/** Settings for kind: gcs. */
+export interface StandbyGcsArgs {
+  /** Bucket name. */
+  bucket?: Input<string>;
+  /** Object key prefix. Defaults to <namespace>/<name>/ of standby.from.cluster. */
+  prefix?: Input<string>;
+  /** URL of a private or regional endpoint. Empty uses storage.googleapis.com. */
+  endpoint?: Input<string>;
+  /**
+   * Secret whose "key.json" entry holds a service account key. Empty uses the credentials that
+   * the platform provides to the members' pods.
+   */
+  credentialsSecret?: Input<string>;
+}
+
+/**
+ * Promote this standby. planned waits until the source has stepped down for it, and loses
+ * nothing. forced does not wait, and loses the writes that were not archived; it also undoes
+ * stepDownFor.
+ */
+export const Promotion = { none: 'none', planned: 'planned', forced: 'forced' } as const;
+export type Promotion = (typeof Promotion)[keyof typeof Promotion];
 
 /** Automatic compaction of key history. */
 export interface AutoCompactionArgs {

@@ -116,7 +116,7 @@ Warnings for valid but risky settings. Mirrors warningsOf in node/src/cluster-co
 {{- end }}
 {{- range $index, $variable := .Values.extraEnv }}
 {{- if has $variable.name
-      (list "POD_NAME" "POD_NAMESPACE" "BINNACLE_TLS_DIR" "BINNACLE_KIT_FILE") }}
+      (list "POD_NAME" "POD_NAMESPACE" "BINNACLE_TLS_DIR" "BINNACLE_KIT_FILE" "BINNACLE_STANDBY_FROM") }}
 {{- $found = append $found (printf
       "extraEnv.%d: %s is set by Binnacle; this entry has no effect"
       $index $variable.name) }}

@@ -7,6 +7,7 @@ import { quantityValue, quotaBytes } from './quantity.ts';
 import { hasSecondary } from './secondary.ts';
 import type { ClusterConfig } from './shape.ts';
 import { DISK, databaseDisk } from './sizing.ts';
+import { hasStandby, standbySourceOf } from './standby-source.ts';
 
 /** A key and what is wrong with it. */
 export type KeyProblem = readonly [path: string, message: string];
@@ -14,22 +15,44 @@ export type KeyProblem = readonly [path: string, message: string];
 export const when = (isWrong: boolean, path: string, message: string): KeyProblem[] =>
   isWrong ? [[path, message]] : [];
 
-/** Equal for two destinations that store their backups in the same place. */
-function placeId(destination: DestinationConfig, name: string, namespace: string): string {
+/**
+ * Equal for two destinations that store their backups in the same place.
+ * @param cluster names the default prefix
+ */
+function placeId(destination: DestinationConfig, name: string, cluster: string): string {
   if (destination.kind === 'volume')
     return `claim ${destination.volume.existingClaim || `${name}-backup`}`;
-  const place = destinationOf(destination, `${namespace}/${name}`, '');
+  const place = destinationOf(destination, cluster, '');
   if (place.kind === 'volume') return `directory ${posix.join(place.path, '.', '/')}`;
   const root = place.kind === 'azure' ? `${place.account}/${place.container}` : place.bucket;
   const endpoint = place.endpoint.toLowerCase().replace(/\/+$/, '');
   return `${place.kind} ${endpoint} ${root} ${place.prefix.replace(/^\/+|\/+$/g, '')}`;
 }
 
+/**
+ * Retention selects backups by place and cluster name, so a promoted cluster would delete those of
+ * a source that shares both.
+ * @param namespace '' for a local cluster
+ */
+export function standbyProblems(config: ClusterConfig, namespace: string): KeyProblem[] {
+  const { name, backup, standby } = config;
+  const own = namespace === '' ? name : `${namespace}/${name}`;
+  if (!hasStandby(config) || ![own, ''].includes(standby.from.cluster)) return [];
+  const source = placeId(standbySourceOf(config).destination, name, own);
+  const written = [backup, ...(hasSecondary(backup) ? [backup.secondary] : [])];
+  return when(
+    written.some(({ destination }) => placeId(destination, name, own) === source),
+    'standby.from',
+    "names this cluster's own backups, which it would prune after a promotion; set standby.from.cluster to the source, or give each cluster its own prefix or path",
+  );
+}
+
 /** Only where the cluster runs in pods. */
 export function podBackupProblems(config: ClusterConfig, namespace: string): KeyProblem[] {
-  const { backup, bootstrap, extraVolumeMounts } = config;
+  const { backup, bootstrap, standby, extraVolumeMounts } = config;
   const { secondary } = backup;
-  const idOf = (destination: DestinationConfig) => placeId(destination, config.name, namespace);
+  const idOf = (destination: DestinationConfig) =>
+    placeId(destination, config.name, `${namespace}/${config.name}`);
   const mounts = extraVolumeMounts.map(({ mountPath }) => String(mountPath).replace(/\/*$/, '/'));
   const unmounted = (key: string, path: string): KeyProblem[] =>
     when(
@@ -50,6 +73,8 @@ export function podBackupProblems(config: ClusterConfig, namespace: string): Key
     ...unmounted('backup.encryption.keyFile', backup.encryption.keyFile),
     ...unmounted('bootstrap.from.destination.path', bootstrap.from.destination.path),
     ...unmounted('bootstrap.from.encryption.keyFile', bootstrap.from.encryption.keyFile),
+    ...unmounted('standby.from.destination.path', standby.from.destination.path),
+    ...unmounted('standby.from.encryption.keyFile', standby.from.encryption.keyFile),
   ];
 }
 

@@ -2,7 +2,7 @@
 // The plain conflicts are a table, in conflicts.ts.
 import { secondaryWarnings } from './secondary.ts';
 import type { ClusterConfig } from './shape.ts';
-import { diskWarnings, when } from './backup-checks.ts';
+import { diskWarnings, standbyProblems, when } from './backup-checks.ts';
 import { clientProblems, clientWarnings } from './client-checks.ts';
 import { CONFLICTS, conflictsIn } from './conflicts.ts';
 import { portClash } from './local.ts';
@@ -60,6 +60,7 @@ const OWN_VARIABLES: ReadonlySet<string> = new Set([
   'POD_NAMESPACE',
   'BINNACLE_TLS_DIR',
   'BINNACLE_KIT_FILE',
+  'BINNACLE_STANDBY_FROM',
 ]);
 
 /** Volume names used by members or jobs. Kubernetes rejects a pod with duplicate volume names. */
@@ -115,6 +116,7 @@ export function contradictions(config: ClusterConfig, namespace = ''): Finding[]
       `exceeds storage.size (${storage.size}); set it to the size used at first installation`,
     ),
     ...conflictsIn(config, CONFLICTS),
+    ...standbyProblems(config, namespace),
     ...clientProblems(config, namespace),
     ...serviceProblems(config),
     ...requestsAboveLimits(['resources'], memberResources(config)),

@@ -174,6 +174,45 @@ const BOOTSTRAP: readonly Conflict[] = [
   severalSelectors('name', 'time', 'revision'),
 ];
 
+const FOLLOWS = { 'standby.from.destination.kind': isNot('none') };
+
+const STANDBY: readonly Conflict[] = [
+  twoKeys('standby.from'),
+  ...matchKind('standby.from', ALL_PLACES),
+  ...['cluster', 'timeline'].map((name) => ({
+    when: { 'standby.from.destination.kind': is('none'), [`standby.from.${name}`]: SET },
+    key: 'standby.from.destination.kind',
+    message:
+      'is none, so the cluster would not be a standby; set it to backup, volume, s3, azure, gcs or directory',
+  })),
+  ...['planned', 'forced'].map((promote) => ({
+    when: { 'standby.promote': is(promote), 'standby.stepDownFor': SET },
+    key: 'standby.stepDownFor',
+    message:
+      'cannot be combined with standby.promote; set promote: none to step down, or remove stepDownFor to promote',
+  })),
+  {
+    when: { 'standby.stepDownFor': SET, 'backup.continuous': is(false) },
+    key: 'standby.stepDownFor',
+    message: 'requires the archive that the standby follows; set backup.continuous: true',
+  },
+  {
+    when: { 'standby.promote': is('planned'), 'standby.from.destination.kind': is('none') },
+    key: 'standby.promote',
+    message: 'is planned, but the cluster has no source; set standby.from, or set promote: none',
+  },
+  {
+    when: { ...FOLLOWS, 'bootstrap.from.destination.kind': isNot('none') },
+    key: 'bootstrap.from',
+    message: 'cannot be combined with standby.from, which provides the data; remove one of them',
+  },
+  {
+    when: { ...FOLLOWS, 'backup.waitForRestore': is(true) },
+    key: 'backup.waitForRestore',
+    message: 'cannot be combined with standby.from, which provides the data; remove one of them',
+  },
+];
+
 /** Wherever the cluster runs. */
 export const CONFLICTS: readonly Conflict[] = [
   {
@@ -185,6 +224,7 @@ export const CONFLICTS: readonly Conflict[] = [
   ...TLS,
   ...BACKUP,
   ...BOOTSTRAP,
+  ...STANDBY,
 ];
 
 /** Only where the cluster runs in pods. */
@@ -194,10 +234,20 @@ export const POD_CONFLICTS: readonly Conflict[] = [
     key: 'backup.continuous',
     message: 'needs a destination to archive to: set backup.enabled',
   },
-  {
-    when: { 'bootstrap.from.destination.kind': is('backup'), 'backup.enabled': is(false) },
-    key: 'bootstrap.from.destination.kind',
+  ...['bootstrap', 'standby'].map((section) => ({
+    when: { [`${section}.from.destination.kind`]: is('backup'), 'backup.enabled': is(false) },
+    key: `${section}.from.destination.kind`,
     message: 'is backup, but backups are disabled; set backup.enabled, or name another destination',
+  })),
+  {
+    when: {
+      'standby.from.destination.kind': is('backup'),
+      'backup.destination.kind': is('volume'),
+      'backup.destination.volume.existingClaim': UNSET,
+    },
+    key: 'standby.from.destination.kind',
+    message:
+      "is backup, but only this cluster writes to the default backup volume; name the source's destination",
   },
   {
     when: {

@@ -5,7 +5,8 @@ import type { ClusterConfig } from './shape.ts';
 export type DestinationConfig =
   | ClusterConfig['backup']['destination']
   | ClusterConfig['backup']['secondary']['destination']
-  | ClusterConfig['bootstrap']['from']['destination'];
+  | ClusterConfig['bootstrap']['from']['destination']
+  | ClusterConfig['standby']['from']['destination'];
 
 /**
  * @param cluster names the default prefix in a bucket

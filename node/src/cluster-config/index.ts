@@ -11,6 +11,7 @@ export { auditFlags } from './audit.ts';
 export { warningsOf } from './checks.ts';
 export { PORT_STEP } from './local.ts';
 export { quantityValue, quotaBytes } from './quantity.ts';
+export { hasStandby } from './standby-source.ts';
 export { compactionFlags } from './store.ts';
 export { clusterShape, type ClusterConfig } from './shape.ts';
 export { VERSION } from './version.ts';

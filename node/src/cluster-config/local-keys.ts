@@ -31,6 +31,9 @@ export const LOCAL_KEYS: Readonly<Record<string, string>> = {
   'backup.retention': BACKUPS,
   'backup.verify': BACKUPS,
   bootstrap: 'Used at a start when no member has data',
+  'standby.from': 'Members restart',
+  'standby.promote': 'The members are promoted',
+  'standby.stepDownFor': 'The archiver restarts, and the cluster steps down',
   clients: 'The user, role, limits and files of the client are updated',
 };
 

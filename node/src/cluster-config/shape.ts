@@ -31,6 +31,7 @@ import {
   reconcile,
   resources,
 } from './pods.ts';
+import { standby } from './standby.ts';
 import { autoCompaction, storage } from './store.ts';
 import { tls } from './tls.ts';
 
@@ -84,6 +85,7 @@ export const clusterShape = section({
     .describe('The reconciler, which manages certificates, the TLS mode, clients and volumes.'),
   backup: backup.prefault({}).describe('Scheduled backups.'),
   bootstrap: bootstrap.prefault({}).describe('How a cluster without data starts.'),
+  standby: standby.prefault({}).describe('Following another cluster, and taking over from it.'),
   autoCompaction: autoCompaction.prefault({}).describe('Automatic compaction of key history.'),
   audit: audit.prefault({}).describe('Audit logging.'),
   monitoring: monitoring
