@@ -28,6 +28,7 @@ export * from './resource-shares.ts';
 export * from './shared-budget.ts';
 export * from './shell-word.ts';
 export * from './slab.ts';
+export * from './standby.ts';
 export * from './steps.ts';
 export * from './text.ts';
 export * from './thrown.ts';

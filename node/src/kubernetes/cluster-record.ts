@@ -2,7 +2,7 @@
 // StatefulSet holds, so that an empty disk never bootstraps a second one. Creation is atomic, so
 // only one pod can bootstrap.
 import { randomBytes } from 'node:crypto';
-import { formatId, parseId, type ClusterId } from '../base/index.ts';
+import { formatId, parseId, type ClusterId, type StandbyState } from '../base/index.ts';
 import type { KubernetesApi, ObjectName } from './api.ts';
 import { isKubernetesError } from './errors.ts';
 import { CONFIG_MAPS, STATEFUL_SETS } from './resources.ts';
@@ -40,6 +40,8 @@ export interface ClusterRecord extends DataMark {
   readonly placeholderGeneration?: number;
   /** A person asked for that restore. Otherwise it only assumes that no volume has data. */
   readonly isRestoreConfirmed?: true;
+  /** Absent unless the cluster has used the `standby` settings. */
+  readonly standby?: StandbyState;
 }
 
 /** A request to switch to other data, identified by this cluster ID and generation. */
@@ -164,6 +166,9 @@ export function isOverlooked(record: ClusterRecord, data: DataMark): boolean {
   );
 }
 
+/** Whether the members follow another cluster's archive instead of serving. */
+export const isStandby = ({ standby }: ClusterRecord): boolean => standby?.role === 'standby';
+
 /** Whether the cluster is only a placeholder for a restore. */
 export function awaitsRestore({ generation, placeholderGeneration }: ClusterRecord): boolean {
   return generation === placeholderGeneration;
@@ -191,6 +196,7 @@ export function placeholderRecord(
     order: null,
     givenUp: before === undefined ? [] : withoutRequest(before).givenUp,
     placeholderGeneration: generation,
+    ...(before?.standby && { standby: before.standby }),
   };
 }
 
@@ -250,6 +256,10 @@ export function parseRecord(object: ConfigMap, title: string): ClusterRecord {
   if (order !== null && markFrom(order) === undefined)
     throw wrong('order has no clusterId or generation');
   if (!Array.isArray(givenUp)) throw wrong('givenUp is not a list');
+  // Only members write it.
+  const standby = parsed['standby'] as StandbyState | undefined;
+  if (standby !== undefined && !['standby', 'primary'].includes(standby?.role))
+    throw wrong('standby.role is unknown');
   return {
     version: 1,
     state,
@@ -262,6 +272,7 @@ export function parseRecord(object: ConfigMap, title: string): ClusterRecord {
     givenUp: givenUp.flatMap((one) => markFrom(one) ?? []),
     ...(typeof placeholderGeneration === 'number' && { placeholderGeneration }),
     ...(parsed['isRestoreConfirmed'] === true && { isRestoreConfirmed: true }),
+    ...(standby && { standby }),
   };
 }
 

@@ -174,6 +174,13 @@ export const BACKUP_EVENTS = {
   BootstrapRequested: normal(
     'No volume has data, so the members requested the restore of `bootstrap.from`.',
   ),
+  BecameStandby: normal(
+    'The cluster set its data aside, because the cluster in `standby.from` has replaced it. It now follows that cluster.',
+  ),
+  Promoted: normal(
+    'The standby was promoted. The message says up to when its data is complete.',
+    'Remove `standby.promote` from the configuration.',
+  ),
   Bootstrapped: normal(
     'The restore of `bootstrap.from` completed.',
     'If the cluster has a new CA, [restart its clients](../tasks/disaster-recovery.md#restart-clients-if-the-ca-is-new).',

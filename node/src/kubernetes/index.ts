@@ -26,6 +26,7 @@ export * from './rollout-gate.ts';
 export { releaseFieldOwnership, withoutUserOwnership } from './field-owners.ts';
 export * from './rollout-strategy.ts';
 export { runTimeMetadata } from './run-time-objects.ts';
+export * from './standby.ts';
 export * from './types.ts';
 export * from './volume-marks.ts';
 export * from './volume-placement.ts';

@@ -80,6 +80,18 @@ const REPORTED: Readonly<Record<ReportedCode, State>> = {
     'holds all writes while an in-place restore takes its safety backup',
     'wait for the restore; writes resume automatically if it is interrupted',
   ),
+  standby: note(
+    'is a member of a standby, so it serves no clients',
+    'to make it serve, set standby.promote; see docs/tasks/standby.md',
+  ),
+  'standby-stalled': warning(
+    'is a member of a standby that is not current',
+    "check the source's archiver, and that the member can read the destination; see docs/tasks/standby.md",
+  ),
+  'stepped-down': note(
+    'has stepped down, so it serves no clients',
+    'use its successor, and follow that with standby.from. Only standby.promote: forced makes this cluster serve again',
+  ),
   diverged: critical(
     "has stopped because its data contradicts the cluster's history, and may hold the only copy of some writes",
     `copy its data directory before you replace it; ${DIVERGED}`,

@@ -1,5 +1,6 @@
 // The JSON in which a member reports why it, or a peer, does not serve. Like /metrics, it requires
 // no authentication.
+import type { StandbyProgress } from '../base/index.ts';
 
 export const STATES_PATH = '/binnacle/states';
 const MAX_DETAIL_CHARACTERS = 2_000;
@@ -18,6 +19,9 @@ export type ReportedCode =
   | 'not-advancing'
   | 'not-admitted'
   | 'writes-suspended'
+  | 'standby'
+  | 'standby-stalled'
+  | 'stepped-down'
   | 'diverged'
   | 'start-failed';
 
@@ -66,13 +70,14 @@ export interface StateReport {
   readonly progress?: ProgressReport;
   /** Reported if there are any. */
   readonly certificateErrors?: readonly CertificateError[];
+  /** Reported by the members of a standby. */
+  readonly standby?: StandbyProgress;
 }
 
 /** Undefined if the text is not a report. */
 export function stateReportIn(json: string): StateReport | undefined {
-  const { name, memberId, states, stoppedPeers, nowMs, progress, certificateErrors } = fieldsOf(
-    parsed(json),
-  );
+  const { name, memberId, states, stoppedPeers, nowMs, progress, certificateErrors, standby } =
+    fieldsOf(parsed(json));
   if (!Array.isArray(states) || !Array.isArray(stoppedPeers)) return undefined;
   return {
     name: textOf(name),
@@ -81,9 +86,24 @@ export function stateReportIn(json: string): StateReport | undefined {
     stoppedPeers: stoppedPeers.map(stateOf),
     ...(typeof nowMs === 'number' && { nowMs }),
     ...progressIn(progress),
+    ...(standby !== undefined && { standby: standbyOf(standby) }),
     ...(Array.isArray(certificateErrors) && {
       certificateErrors: certificateErrors.map(certificateErrorOf),
     }),
+  };
+}
+
+function standbyOf(value: unknown): StandbyProgress {
+  const fields = fieldsOf(value);
+  return {
+    source: textOf(fields['source']),
+    revision: Number(fields['revision']) || 0,
+    completeUntilMs: Number(fields['completeUntilMs']) || 0,
+    lagMs: Number(fields['lagMs']) || 0,
+    isSourceSilent: fields['isSourceSilent'] === true,
+    isDestinationSilent: fields['isDestinationSilent'] === true,
+    steppedDownFor: textOf(fields['steppedDownFor']),
+    problem: textOf(fields['problem']),
   };
 }
 

@@ -439,12 +439,14 @@ export interface OriginResponse {
   header: ResponseHeader | undefined;
   formerMembers: string[];
   isAuthEnabled: boolean;
+  steppedDownFor: string;
+  promotion: string;
 }
 
 export const OriginResponse: Codec<OriginResponse> = {
   name: 'binnacle.OriginResponse',
   create(init) {
-    const m: OriginResponse = { header: undefined, formerMembers: [], isAuthEnabled: false };
+    const m: OriginResponse = { header: undefined, formerMembers: [], isAuthEnabled: false, steppedDownFor: '', promotion: '' };
     return init === undefined ? m : Object.assign(m, init);
   },
   sizeOf(m) {
@@ -452,6 +454,8 @@ export const OriginResponse: Codec<OriginResponse> = {
     if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
     for (const v of m.formerMembers) n += 1 + stringSize(v);
     if (m.isAuthEnabled !== false) n += 1 + 1;
+    if (m.steppedDownFor !== '') n += 1 + stringSize(m.steppedDownFor);
+    if (m.promotion !== '') n += 1 + stringSize(m.promotion);
     return n;
   },
   write(m, w) {
@@ -468,11 +472,21 @@ export const OriginResponse: Codec<OriginResponse> = {
       w.varint(24);
       w.bool(m.isAuthEnabled);
     }
+    if (m.steppedDownFor !== '') {
+      w.varint(34);
+      w.string(m.steppedDownFor);
+    }
+    if (m.promotion !== '') {
+      w.varint(42);
+      w.string(m.promotion);
+    }
   },
   read(r, end) {
     let header_: ResponseHeader | undefined = undefined;
     const formerMembers_: string[] = [];
     let isAuthEnabled_: boolean = false;
+    let steppedDownFor_: string = '';
+    let promotion_: string = '';
     while (r.position < end) {
       const tag = r.tag();
       switch (tag) {
@@ -487,12 +501,107 @@ export const OriginResponse: Codec<OriginResponse> = {
         case 24:
           isAuthEnabled_ = r.bool();
           break;
+        case 34:
+          steppedDownFor_ = r.string();
+          break;
+        case 42:
+          promotion_ = r.string();
+          break;
         default:
           r.skip(tag);
       }
     }
     if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_, formerMembers: formerMembers_, isAuthEnabled: isAuthEnabled_ };
+    return { header: header_, formerMembers: formerMembers_, isAuthEnabled: isAuthEnabled_, steppedDownFor: steppedDownFor_, promotion: promotion_ };
+  },
+};
+
+export interface StepDownRequest {
+  successor: string;
+  isSuperseded: boolean;
+}
+
+export const StepDownRequest: Codec<StepDownRequest> = {
+  name: 'binnacle.StepDownRequest',
+  create(init) {
+    const m: StepDownRequest = { successor: '', isSuperseded: false };
+    return init === undefined ? m : Object.assign(m, init);
+  },
+  sizeOf(m) {
+    let n = 0;
+    if (m.successor !== '') n += 1 + stringSize(m.successor);
+    if (m.isSuperseded !== false) n += 1 + 1;
+    return n;
+  },
+  write(m, w) {
+    if (m.successor !== '') {
+      w.varint(10);
+      w.string(m.successor);
+    }
+    if (m.isSuperseded !== false) {
+      w.varint(16);
+      w.bool(m.isSuperseded);
+    }
+  },
+  read(r, end) {
+    let successor_: string = '';
+    let isSuperseded_: boolean = false;
+    while (r.position < end) {
+      const tag = r.tag();
+      switch (tag) {
+        case 10:
+          successor_ = r.string();
+          break;
+        case 16:
+          isSuperseded_ = r.bool();
+          break;
+        default:
+          r.skip(tag);
+      }
+    }
+    if (r.position !== end) r.fail('field runs past its message');
+    return { successor: successor_, isSuperseded: isSuperseded_ };
+  },
+};
+
+export interface StepDownResponse {
+  header: ResponseHeader | undefined;
+}
+
+export const StepDownResponse: Codec<StepDownResponse> = {
+  name: 'binnacle.StepDownResponse',
+  create(init) {
+    const m: StepDownResponse = { header: undefined };
+    return init === undefined ? m : Object.assign(m, init);
+  },
+  sizeOf(m) {
+    let n = 0;
+    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
+    return n;
+  },
+  write(m, w) {
+    if (m.header !== undefined) {
+      w.varint(10);
+      w.varint(ResponseHeader.sizeOf(m.header));
+      ResponseHeader.write(m.header, w);
+    }
+  },
+  read(r, end) {
+    let header_: ResponseHeader | undefined = undefined;
+    while (r.position < end) {
+      const tag = r.tag();
+      switch (tag) {
+        case 10: {
+          const last = r.end();
+          header_ = ResponseHeader.read(r, last, header_);
+          break;
+        }
+        default:
+          r.skip(tag);
+      }
+    }
+    if (r.position !== end) r.fail('field runs past its message');
+    return { header: header_ };
   },
 };
 
@@ -521,5 +630,11 @@ export const ArchiveService = {
     request: OriginRequest,
     response: OriginResponse,
   } satisfies Method<OriginRequest, OriginResponse>,
+  stepDown: {
+    path: '/binnacle.Archive/StepDown',
+    kind: 'unary',
+    request: StepDownRequest,
+    response: StepDownResponse,
+  } satisfies Method<StepDownRequest, StepDownResponse>,
 };
 

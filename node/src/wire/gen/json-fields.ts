@@ -67,6 +67,8 @@ export const JSON_FIELDS: Readonly<Record<string, readonly JsonField[]>> = {
     { number: 1, name: 'header', kind: 'message', type: 'etcdserverpb.ResponseHeader' },
     { number: 2, name: 'former_members', kind: 'string', repeated: true },
     { number: 3, name: 'is_auth_enabled', kind: 'bool' },
+    { number: 4, name: 'stepped_down_for', kind: 'string' },
+    { number: 5, name: 'promotion', kind: 'string' },
   ],
   'binnacle.PrefixUse': [
     { number: 1, name: 'prefix', kind: 'bytes' },
@@ -88,6 +90,13 @@ export const JSON_FIELDS: Readonly<Record<string, readonly JsonField[]>> = {
     { number: 2, name: 'entries', kind: 'message', type: 'raftpb.Entry', repeated: true },
     { number: 3, name: 'applied_index', kind: 'uint64' },
     { number: 4, name: 'is_leader', kind: 'bool' },
+  ],
+  'binnacle.StepDownRequest': [
+    { number: 1, name: 'successor', kind: 'string' },
+    { number: 2, name: 'is_superseded', kind: 'bool' },
+  ],
+  'binnacle.StepDownResponse': [
+    { number: 1, name: 'header', kind: 'message', type: 'etcdserverpb.ResponseHeader' },
   ],
   'binnacle.UsageRequest': [
     { number: 1, name: 'limit', kind: 'uint32' },
@@ -597,6 +606,7 @@ export const METHOD_MESSAGES: Readonly<Record<string, readonly [request: string,
   '/binnacle.Archive/Report': ['binnacle.ArchiveReportRequest', 'binnacle.ArchiveReportResponse'],
   '/binnacle.Archive/Status': ['binnacle.ArchiveStatusRequest', 'binnacle.ArchiveStatusResponse'],
   '/binnacle.Archive/Origin': ['binnacle.OriginRequest', 'binnacle.OriginResponse'],
+  '/binnacle.Archive/StepDown': ['binnacle.StepDownRequest', 'binnacle.StepDownResponse'],
   '/grpc.health.v1.Health/Check': ['grpc.health.v1.HealthCheckRequest', 'grpc.health.v1.HealthCheckResponse'],
   '/grpc.health.v1.Health/List': ['grpc.health.v1.HealthListRequest', 'grpc.health.v1.HealthListResponse'],
   '/grpc.health.v1.Health/Watch': ['grpc.health.v1.HealthCheckRequest', 'grpc.health.v1.HealthCheckResponse'],
