@@ -1,4 +1,4 @@
-// How a backup pod gets the credentials of a destination: from a Secret, or from its workload
+// How a pod gets the credentials of a destination: from a Secret, or from its workload
 // identity.
 import type { DestinationConfig } from '../../node/src/cluster-config/destination.ts';
 import type { Container, EnvVar } from './manifest.ts';
@@ -22,7 +22,7 @@ const NONE: Credentials = { variables: [], envFrom: [] };
  */
 export function credentialsOf(
   destination: DestinationConfig | undefined,
-  owner: 'backup' | 'bootstrap',
+  owner: 'backup' | 'bootstrap' | 'standby',
 ): Credentials {
   const kind = destination?.kind;
   if (kind !== 's3' && kind !== 'azure' && kind !== 'gcs') return NONE;

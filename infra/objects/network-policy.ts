@@ -1,4 +1,6 @@
 // The NetworkPolicies. Only members and the kit's jobs can reach the peer port.
+import type { DestinationConfig } from '../../node/src/cluster-config/destination.ts';
+import { standbySourceOf } from '../../node/src/cluster-config/standby-source.ts';
 import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
 import { clientPeers } from './clients.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
@@ -38,13 +40,33 @@ const egressOf = (setup: ClusterSetup): Rules => [
   ...setup.config.networkPolicy.egress,
 ];
 
+const endpointOf = ({ kind, ...places }: DestinationConfig): string | undefined =>
+  kind === 's3' || kind === 'azure' || kind === 'gcs' ? places[kind].endpoint : undefined;
+
+function destinationRules(destinations: readonly DestinationConfig[]): Rules {
+  const ports = destinations.flatMap((destination) => {
+    const endpoint = endpointOf(destination) ?? '';
+    if (!URL.canParse(endpoint)) return [];
+    const { port, protocol } = new URL(endpoint);
+    return Number(port || (protocol === 'http:' ? 80 : 443));
+  });
+  return [{ ports: on(...new Set([443, ...ports])) }, CREDENTIALS];
+}
+
+/** The members of a standby read their source's object storage themselves. */
+function sourceRules({ config }: ClusterSetup): Rules {
+  const { destination } = standbySourceOf(config);
+  return endpointOf(destination) === undefined ? [] : destinationRules([destination]);
+}
+
 function policy(metadata: Manifest['metadata'], spec: Spec): Manifest<'NetworkPolicy'> {
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec };
 }
 
 export function networkPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
-  const { clients, egress } = setup.config.networkPolicy;
-  const isClosed = egress.length > 0;
+  const { clients, egress, defaultDeny } = setup.config.networkPolicy;
+  const toSource = sourceRules(setup);
+  const isClosed = egress.length > 0 || (defaultDeny && toSource.length > 0);
   return policy(metadataOf(setup, namesOf(setup).members), {
     podSelector: { matchLabels: selectorOf(setup, 'member') },
     policyTypes: isClosed ? ['Ingress', 'Egress'] : ['Ingress'],
@@ -55,7 +77,7 @@ export function networkPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
         : { from: [ownPods(setup), ...clients, ...clientPeers(setup)], ports: on(CLIENT_PORT) },
       { ports: on(PROBE_PORT) },
     ],
-    ...(isClosed && { egress: egressOf(setup) }),
+    ...(isClosed && { egress: [...egressOf(setup), ...toSource] }),
   });
 }
 
@@ -75,14 +97,6 @@ export function egressPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
 export function destinationPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
   const { backup, bootstrap } = setup.config;
   const sections = [...(backup.enabled ? [backup, backup.secondary] : []), bootstrap.from];
-  const ports = sections.flatMap(({ destination }) => {
-    const { kind } = destination;
-    const isCloud = kind === 's3' || kind === 'azure' || kind === 'gcs';
-    const endpoint = isCloud ? destination[kind].endpoint : '';
-    if (!URL.canParse(endpoint)) return [];
-    const { port, protocol } = new URL(endpoint);
-    return Number(port || (protocol === 'http:' ? 80 : 443));
-  });
   const values = ['backup', 'archive', 'bootstrap'];
   return policy(metadataOf(setup, namesOf(setup).backup, 'backup'), {
     podSelector: {
@@ -90,6 +104,6 @@ export function destinationPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'
       matchExpressions: [{ key: 'app.kubernetes.io/component', operator: 'In', values }],
     },
     policyTypes: ['Egress'],
-    egress: [{ ports: on(...new Set([443, ...ports])) }, CREDENTIALS],
+    egress: destinationRules(sections.map(({ destination }) => destination)),
   });
 }

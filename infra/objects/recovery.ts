@@ -27,7 +27,13 @@ const firstBackupOf = (setup: ClusterSetup) => ({
 
 export function archiveDeployment(setup: ClusterSetup): Manifest<'Deployment'> {
   const { interval, recoveryWindow } = setup.config.backup.archive;
-  const args = ['archive', `--interval=${interval}`, `--window=${recoveryWindow}`];
+  const { stepDownFor } = setup.config.standby;
+  const args = [
+    'archive',
+    `--interval=${interval}`,
+    `--window=${recoveryWindow}`,
+    ...(stepDownFor === '' ? [] : [`--step-down-for=${stepDownFor}`]),
+  ];
   const pod = backupPodSpec(setup, { name: 'archive', args });
   return deployment(setup, 'archive', {
     pod: leavingFailedNodes(pod),

@@ -7,6 +7,7 @@ import {
   TRIAL_RESOURCES,
 } from '../../node/src/kubernetes/rollout-fields.ts';
 import { LEADER_ZONES } from '../../node/src/kubernetes/leader-zones.ts';
+import { PROMOTE } from '../../node/src/kubernetes/standby.ts';
 import { STORAGE_GENERATION } from '../../node/src/kubernetes/volume-marks.ts';
 import { auditFlags, compactionFlags, quotaBytes } from '../../node/src/cluster-config/index.ts';
 import { AUDIT_POLICY, canonicalJson, jobHash } from './kit-json.ts';
@@ -29,6 +30,7 @@ import {
 } from './pods.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import { memberPlacement } from './placement.ts';
+import { sourceAccess } from './standby.ts';
 import { memberResources, quotaSteps, resourcesOf } from '../../node/src/cluster-config/sizing.ts';
 import type {
   ClaimTemplate,
@@ -50,6 +52,7 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
   const { config } = setup;
   const { generation } = config.storage;
   const { leaderZones } = config.placement;
+  const { promote } = config.standby;
   const names = namesOf(setup);
   const common = commonOf(setup);
   return {
@@ -62,6 +65,7 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
       [TRIAL_RESOURCES]: canonicalJson(resourcesOf(config.reconcile.resources).resources ?? {}),
       ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
       ...(leaderZones.length > 0 && { [LEADER_ZONES]: leaderZones.join() }),
+      ...(promote !== 'none' && { [PROMOTE]: promote }),
     }),
     spec: {
       replicas: config.stopped ? 0 : config.members,
@@ -90,7 +94,9 @@ function reloaderExclusions(setup: ClusterSetup): Record<string, string> {
 }
 
 export const memberTemplate = (setup: ClusterSetup): PodTemplate =>
-  podTemplate(setup, 'member', memberSpec(setup), { labels: setup.config.podLabels });
+  podTemplate(setup, 'member', memberSpec(setup), {
+    labels: { ...setup.config.podLabels, ...sourceAccess(setup).labels },
+  });
 
 /** Each pod template has its own gate, which is created unready. */
 export const rolloutGateName = (setup: ClusterSetup): string =>
@@ -110,6 +116,7 @@ function memberSpec(setup: ClusterSetup): PodSpec {
     { name: 'backup-status', configMap: { name: names.backupStatus, optional: true } },
     ...(audit.path === '' ? [] : [auditPolicyVolume(names.config)]),
     ...(storage.ephemeral ? [{ name: 'data', emptyDir: { sizeLimit: storage.size } }] : []),
+    ...sourceAccess(setup).mounted.map(([volume]) => volume),
   ];
   return {
     ...podSpec(setup, names.members, volumes),
@@ -127,17 +134,20 @@ function auditPolicyVolume(name: string): Volume {
 
 function memberContainer(setup: ClusterSetup): Container {
   const port = (name: string, containerPort: number) => ({ name, containerPort, protocol: 'TCP' });
+  const { variables, envFrom, mounted } = sourceAccess(setup);
   return {
     ...containerWithoutProbes(setup, 'binnacle', {
       args: memberArgs(setup),
-      variables: [env('BINNACLE_TLS_DIR', TLS_DIR)],
+      variables: [env('BINNACLE_TLS_DIR', TLS_DIR), ...variables],
       mounts: [
         mount('data', DATA_DIR, false),
         mount('tls', TLS_DIR),
         mount('backup-status', BACKUP_STATUS_DIR),
         ...(setup.config.audit.path === '' ? [] : [mount('audit', AUDIT_DIR)]),
+        ...mounted.map(([, where]) => where),
       ],
     }),
+    ...withoutEmpty({ envFrom }),
     ports: [port('client', CLIENT_PORT), port('peer', PEER_PORT), port('metrics', PROBE_PORT)],
     ...resourcesOf(
       setup.config.storage.ephemeral

@@ -20,7 +20,8 @@ node/src/cluster-config/backup-checks.ts.
 {{- range $name, $section := dict
       "backup" $backup
       "backup.secondary" $backup.secondary
-      "bootstrap.from" .Values.bootstrap.from }}
+      "bootstrap.from" .Values.bootstrap.from
+      "standby.from" .Values.standby.from }}
 {{- range $key, $path := dict
       "destination.path" $section.destination.path
       "encryption.keyFile" $section.encryption.keyFile }}

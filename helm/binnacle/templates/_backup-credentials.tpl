@@ -1,7 +1,7 @@
 {{- /*
-How a backup pod gets the credentials of its destinations, as in infra/objects/cloud-credentials.ts.
+How a pod gets the credentials of its destinations, as in infra/objects/cloud-credentials.ts.
 The result is JSON with env, envFrom, volumes, volumeMounts and labels.
-(list $ backup|secondary|archive|bootstrap)
+(list $ backup|secondary|archive|bootstrap|standby)
 */}}
 {{- define "binnacle.cloudCredentials" -}}
 {{- $values := (index . 0).Values }}
@@ -14,6 +14,10 @@ The result is JSON with env, envFrom, volumes, volumeMounts and labels.
 {{- end }}
 {{- if eq (index . 1) "bootstrap" }}
 {{- $_ := set $destinations "bootstrap" $values.bootstrap.from.destination }}
+{{- end }}
+{{- if eq (index . 1) "standby" }}
+{{- $source := include "binnacle.standbySource" (first .) | fromJson }}
+{{- $destinations = dict "standby" $source.destination }}
 {{- end }}
 {{- $env := list }}
 {{- $envFrom := list }}
@@ -55,4 +59,27 @@ The result is JSON with env, envFrom, volumes, volumeMounts and labels.
 {{- end }}
 {{- dict "env" $env "envFrom" $envFrom "volumes" $volumes "volumeMounts" $mounts "labels" $labels
       | toJson }}
+{{- end }}
+
+{{- /* The egress rules that reach these destinations and their credentials. (list DESTINATION...) */}}
+{{- define "binnacle.destinationRules" -}}
+{{- $ports := list 443 }}
+{{- range $destination := . }}
+{{- with dig (toString $destination.kind) "endpoint" "" $destination }}
+{{- $defaultPort := hasPrefix "http:" . | ternary 80 443 }}
+{{- $port := regexFind ":[0-9]+$" (urlParse .).host | trimPrefix ":" | default $defaultPort }}
+{{- $ports = append $ports (int $port) | uniq }}
+{{- end }}
+{{- end -}}
+- ports:
+    {{- range $ports }}
+    - { port: {{ . }}, protocol: TCP }
+    {{- end }}
+# Where EKS and GKE give pods their cloud credentials. GKE redirects port 80 to 988.
+- to:
+    - ipBlock: { cidr: 169.254.0.0/16 }
+    - ipBlock: { cidr: "fd00:ec2::23/128" }
+  ports:
+    - { port: 80, protocol: TCP }
+    - { port: 988, protocol: TCP }
 {{- end }}

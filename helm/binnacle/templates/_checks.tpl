@@ -15,6 +15,7 @@ node/src/cluster-config/checks.ts.
       (include "binnacle.checkClients" . | fromJsonArray)
       (include "binnacle.checkArchive" . | fromJsonArray)
       (include "binnacle.checkSecondary" . | fromJsonArray)
+      (include "binnacle.checkStandby" . | fromJsonArray)
       (include "binnacle.checkPods" . | fromJsonArray)
       (include "binnacle.checkPodSpec" . | fromJsonArray)
       (include "binnacle.checkAudit" . | fromJsonArray)

@@ -1,4 +1,7 @@
 {{- define "binnacle.memberContainer" -}}
+{{- $source := include "binnacle.sourceAccess" . | fromJson }}
+{{- $taken := list . "BINNACLE_TLS_DIR" }}
+{{- range $source.env }}{{ $taken = append $taken .name }}{{ end }}
 {{- include "binnacle.containerWithoutProbes" (list . "binnacle") }}
 args:
   - --discovery-mode=kubernetes
@@ -32,9 +35,16 @@ args:
   - {{ toJson . }}
   {{- end }}
 env:
-  {{- include "binnacle.commonEnv" (list . "BINNACLE_TLS_DIR") | nindent 2 }}
+  {{- include "binnacle.commonEnv" $taken | nindent 2 }}
   - name: BINNACLE_TLS_DIR
     value: /etc/binnacle/tls
+  {{- with $source.env }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- with $source.envFrom }}
+envFrom:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
 ports:
   - name: client
     containerPort: 2379
@@ -86,6 +96,9 @@ volumeMounts:
   - name: audit
     mountPath: /etc/binnacle/audit
     readOnly: true
+  {{- end }}
+  {{- with $source.volumeMounts }}
+  {{- toYaml . | nindent 2 }}
   {{- end }}
   {{- include "binnacle.commonMounts" . | nindent 2 }}
 {{- end }}

@@ -1,8 +1,10 @@
 {{- /* The members' pod template. */}}
 {{- define "binnacle.memberPod" -}}
-{{- $name := include "binnacle.fullname" . -}}
+{{- $name := include "binnacle.fullname" . }}
+{{- $source := include "binnacle.sourceAccess" . | fromJson }}
+{{- $labels := mergeOverwrite (deepCopy .Values.podLabels) ($source.labels | default dict) -}}
 metadata:
-  {{- include "binnacle.podMetadata" (list . "member" (deepCopy .Values.podLabels)) | nindent 2 }}
+  {{- include "binnacle.podMetadata" (list . "member" $labels) | nindent 2 }}
 spec:
   {{- include "binnacle.podSpec" (list . $name) | nindent 2 }}
   # Time for a member to leave the cluster or transfer leadership before it exits.
@@ -35,6 +37,9 @@ spec:
     - name: data
       emptyDir:
         sizeLimit: {{ .Values.storage.size | quote }}
+    {{- end }}
+    {{- with $source.volumes }}
+    {{- toYaml . | nindent 4 }}
     {{- end }}
     {{- include "binnacle.commonVolumes" . | nindent 4 }}
 {{- end }}
@@ -85,6 +90,13 @@ binnacle.dev/leader-zones: {{ join "," . | quote }}
 {{- end }}
 {{- if gt (int .Values.storage.generation) 1 }}
 binnacle.dev/storage-generation: {{ int .Values.storage.generation | toString | quote }}
+{{- end }}
+{{- if ne .Values.standby.promote "none" }}
+binnacle.dev/promote: {{ .Values.standby.promote }}
+{{- end }}
+{{- /* Members recognize by the revision that `helm rollback` repeats a request that was used. */}}
+{{- if and (eq .Values.standby.promote "forced") (include "binnacle.revision" .) }}
+binnacle.dev/promote-revision: {{ include "binnacle.revision" . | quote }}
 {{- end }}
 {{- if include "binnacle.hasBootstrap" . }}
 binnacle.dev/bootstrap-members: {{ int .Values.members | toString | quote }}

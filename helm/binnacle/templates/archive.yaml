@@ -6,6 +6,9 @@
       "archive"
       (printf "--interval=%s" $backup.archive.interval)
       (printf "--window=%s" $backup.archive.recoveryWindow) }}
+{{- with .Values.standby.stepDownFor }}
+{{- $args = append $args (printf "--step-down-for=%s" .) }}
+{{- end }}
 {{- $pod := include "binnacle.backupPodSpec" (list . "archive" $args) | fromYaml }}
 {{- $_ := set $pod "tolerations" (include "binnacle.leavingFailedNodes" . | fromJsonArray) }}
 # Streams the log to the backup destination. Two archivers may overlap, so a rolling update leaves

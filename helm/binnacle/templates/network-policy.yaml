@@ -13,6 +13,10 @@ The ports of DNS and the API server, which no pod selector can match. OpenShift'
 {{- $needed = append $needed (dict "port" . "protocol" "TCP") }}
 {{- end }}
 {{- $egress := concat (list (dict "to" (list $ownPods)) (dict "ports" $needed)) $policy.egress }}
+{{- /* The members of a standby read their source's object storage themselves. */}}
+{{- $source := (include "binnacle.standbySource" . | fromJson).destination }}
+{{- $readsSource := has $source.kind (list "s3" "azure" "gcs") }}
+{{- $isClosed := or $policy.egress (and $policy.defaultDeny $readsSource) }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -21,7 +25,7 @@ spec:
   podSelector:
     matchLabels:
       {{- include "binnacle.selector" . | nindent 6 }}
-  policyTypes: [Ingress{{ if $policy.egress }}, Egress{{ end }}]
+  policyTypes: [Ingress{{ if $isClosed }}, Egress{{ end }}]
   ingress:
     # Peers: members and Binnacle jobs.
     - from:
@@ -42,9 +46,12 @@ spec:
     - ports:
         - port: 2381
           protocol: TCP
-  {{- if $policy.egress }}
+  {{- if $isClosed }}
   egress:
     {{- toYaml $egress | nindent 4 }}
+    {{- if $readsSource }}
+    {{- include "binnacle.destinationRules" (list $source) | nindent 4 }}
+    {{- end }}
   {{- end }}
 {{- if $policy.defaultDeny }}
 ---
@@ -61,15 +68,10 @@ spec:
     {{- toYaml $egress | nindent 4 }}
 {{- if or .Values.backup.enabled (include "binnacle.hasBootstrap" .) }}
 {{- $kit := include "binnacle.kit" . | fromJson }}
-{{- $ports := list 443 }}
 {{- $backup := $kit.backup | default dict }}
+{{- $destinations := list }}
 {{- range list $backup $backup.secondary $kit.bootstrap.from }}
-{{- $destination := dig "destination" dict (. | default dict) }}
-{{- with dig (toString $destination.kind) "endpoint" "" $destination }}
-{{- $defaultPort := hasPrefix "http:" . | ternary 80 443 }}
-{{- $port := regexFind ":[0-9]+$" (urlParse .).host | trimPrefix ":" | default $defaultPort }}
-{{- $ports = append $ports (int $port) | uniq }}
-{{- end }}
+{{- $destinations = append $destinations (dig "destination" dict (. | default dict)) }}
 {{- end }}
 ---
 # The way to the backup destinations, which members do not need.
@@ -84,17 +86,7 @@ spec:
       - { key: app.kubernetes.io/component, operator: In, values: [backup, archive, bootstrap] }
   policyTypes: [Egress]
   egress:
-    - ports:
-        {{- range $ports }}
-        - { port: {{ . }}, protocol: TCP }
-        {{- end }}
-    # Where EKS and GKE give pods their cloud credentials. GKE redirects port 80 to 988.
-    - to:
-        - ipBlock: { cidr: 169.254.0.0/16 }
-        - ipBlock: { cidr: "fd00:ec2::23/128" }
-      ports:
-        - { port: 80, protocol: TCP }
-        - { port: 988, protocol: TCP }
+    {{- include "binnacle.destinationRules" $destinations | nindent 4 }}
 {{- end }}
 {{- end }}
 {{- end }}

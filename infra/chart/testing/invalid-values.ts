@@ -2,6 +2,7 @@
 import { CLIENT_CONTRADICTIONS, REFUSED_CLIENTS } from './clients.ts';
 import type { Values } from './helm.ts';
 import { RECOVERY_CONTRADICTIONS } from './recovery.ts';
+import { STANDBY_CONTRADICTIONS } from './standby.ts';
 import { SECONDARY_CONTRADICTIONS } from './secondary.ts';
 
 const schedule = (text: string): Values => ({ backup: { schedule: text } });
@@ -12,6 +13,7 @@ const schedule = (text: string): Values => ({ backup: { schedule: text } });
  */
 export const CONTRADICTIONS: readonly Values[] = [
   ...RECOVERY_CONTRADICTIONS,
+  ...STANDBY_CONTRADICTIONS,
   ...SECONDARY_CONTRADICTIONS,
   ...CLIENT_CONTRADICTIONS,
   ...['/var/log/audit.log', '/var/lib/binnacle/../audit.log', '/var/lib/binnacle-x/a.log'].map(

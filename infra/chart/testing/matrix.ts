@@ -4,6 +4,7 @@ import type { ClusterConfigInput } from '../../../node/src/cluster-config/index.
 import { CLIENTS } from './clients.ts';
 import { derivedConfigurations } from './key-coverage.ts';
 import { RECOVERY } from './recovery.ts';
+import { STANDBY } from './standby.ts';
 import { SECONDARY } from './secondary.ts';
 
 type Input = ClusterConfigInput;
@@ -339,6 +340,7 @@ const SINGLE: readonly Input[] = [
     },
   },
   ...RECOVERY,
+  ...STANDBY,
   ...SECONDARY,
   ...CLIENTS,
   { extraFlags: ['--heartbeat-interval=200', '--log-level=debug: "x"'] },

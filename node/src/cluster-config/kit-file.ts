@@ -142,6 +142,6 @@ function bootstrapOf(settings: JobSettings): KitBootstrap {
   };
 }
 
-function keyFileOf({ secret, keyFile }: Backup['encryption'], secretDirectory: string): string {
+export function keyFileOf({ secret, keyFile }: Backup['encryption'], secretDirectory: string): string {
   return secret === '' ? keyFile : `${secretDirectory}/key`;
 }
