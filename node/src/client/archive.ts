@@ -6,6 +6,7 @@ import {
   type OriginResponse,
   type ReadLogRequest,
   type ReadLogResponse,
+  type StepDownRequest,
 } from '../wire/gen/archive.ts';
 import type { CallOptions } from './options.ts';
 import { headerOf, type Header } from './results.ts';
@@ -66,6 +67,14 @@ export class ArchiveClient {
   /** @internal */
   origin(options: CallOptions): Promise<OriginResponse> {
     return this.#transport.unary(ArchiveService.origin, {}, { ...options, retry: 'repeatable' });
+  }
+
+  /** @internal */
+  async stepDown(request: StepDownRequest, options: CallOptions): Promise<void> {
+    await this.#transport.unary(ArchiveService.stepDown, request, {
+      ...options,
+      retry: 'repeatable',
+    });
   }
 
   /** @internal */

@@ -180,6 +180,11 @@ export class EndpointPool {
     return fallback;
   }
 
+  /** Returns the endpoint if it is still one of the client's, and ready. */
+  ifReady(endpoint: Endpoint | undefined): Endpoint | undefined {
+    return this.#endpoints.find((one) => one === endpoint && !this.#closed && one.isReady);
+  }
+
   /** Deprioritizes an endpoint after a failure that may be specific to its member. */
   avoid(endpoint: Endpoint): void {
     endpoint.avoidUntilMs = Date.now() + AVOID_MS;

@@ -10,6 +10,7 @@ import {
 import { abandonStream } from './channel.ts';
 import { toClientError } from './errors.ts';
 import type { Endpoint } from './endpoints.ts';
+import type { Responder } from './planned-move.ts';
 import { backoffMs, isTokenError, mayReopen, pause } from './retry.ts';
 import type { Transport } from './transport.ts';
 
@@ -26,8 +27,7 @@ export interface KeptLease {
   deadlineMs: number;
   /** When the pending request was sent. */
   askedMs: number | undefined;
-  /** @param clusterId that of the responding member, or 0n if a proxy has omitted it */
-  onRenewed(clusterId: bigint): void;
+  onRenewed(by: Responder): void;
   /**
    * `gone`: the lease does not exist. `late`: no response arrived before the deadline. Otherwise,
    * the stream's error.
@@ -148,7 +148,7 @@ export class KeepAliver {
     lease.deadlineMs = lease.askedMs + response.ttl * 1000;
     lease.nextSendMs = lease.askedMs + (response.ttl * 1000) / 3;
     lease.askedMs = undefined;
-    lease.onRenewed(response.header?.clusterId ?? 0n);
+    lease.onRenewed({ clusterId: response.header?.clusterId ?? 0n, endpoint: this.#endpoint?.url });
     this.#advance(lease);
   }
 
@@ -175,7 +175,7 @@ export class KeepAliver {
   #failed(error: unknown): void {
     if (this.#stop.signal.aborted) return;
     this.#failures++;
-    if (isTokenError(error) && this.#transport.refreshToken()) return;
+    if (isTokenError(error) && this.#transport.refreshToken(this.#endpoint)) return;
     if (mayReopen(error, this.#transport.pool.size)) return;
     const reason = asError(error);
     for (const lease of [...this.#leases.values()]) this.#lose(lease, reason);

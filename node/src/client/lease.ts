@@ -7,6 +7,7 @@ import { check, checkOptions } from './arguments.ts';
 import { LeaseLostError } from './errors.ts';
 import { KeepAliver, type KeptLease } from './keep-alive.ts';
 import type { CallOptions } from './options.ts';
+import { hasMovedTo, type Responder } from './planned-move.ts';
 import { newAttempts } from './refusals.ts';
 import { leaseIdOf, type LeaseRef } from './requests.ts';
 import { headerOf, type Header } from './results.ts';
@@ -54,7 +55,8 @@ export class Lease extends EventEmitter<LeaseEvents> implements AsyncDisposable 
   readonly #client: LeaseClient;
   readonly #abort = new AbortController();
   readonly #kept: KeptLease;
-  readonly #clusterId: bigint;
+  readonly #transport: Transport;
+  #clusterId: bigint;
   #endsAtRestore = false;
   /** Whether a renewal was denied since the last one that succeeded. */
   #isDenied = false;
@@ -67,13 +69,14 @@ export class Lease extends EventEmitter<LeaseEvents> implements AsyncDisposable 
     this.id = id;
     this.signal = this.#abort.signal;
     this.#client = client;
+    this.#transport = transport;
     this.#kept = {
       id,
       ttl,
       nextSendMs: endsMs - (ttl * 1000 * 2) / 3,
       deadlineMs: endsMs,
       askedMs: undefined,
-      onRenewed: (clusterId) => this.#renewed(clusterId),
+      onRenewed: (by) => this.#renewed(by),
       onLost: (reason) => {
         if (typeof reason === 'string')
           return this.#lose(LOST[reason === 'late' && this.#isDenied ? 'denied' : reason]);
@@ -87,16 +90,30 @@ export class Lease extends EventEmitter<LeaseEvents> implements AsyncDisposable 
 
   /**
    * @internal Makes the lease end when it is renewed by a cluster other than the one that granted
-   * it.
+   * it, unless that is its successor in a planned move.
    */
   endAtRestore(): void {
     this.#endsAtRestore = true;
   }
 
-  #renewed(clusterId: bigint): void {
+  #renewed(by: Responder): void {
     this.#isDenied = false;
-    const isRestored = clusterId !== this.#clusterId && clusterId !== 0n && this.#clusterId !== 0n;
-    if (!isRestored || !this.#endsAtRestore) return void this.emit('renewed', this.#kept.ttl);
+    const isOther =
+      by.clusterId !== this.#clusterId && by.clusterId !== 0n && this.#clusterId !== 0n;
+    if (isOther && this.#endsAtRestore) void this.#changeCluster(by);
+    else this.emit('renewed', this.#kept.ttl);
+  }
+
+  async #changeCluster(by: Responder): Promise<void> {
+    const { signal } = this;
+    // The holder learns of a restore within its TTL.
+    const options = { signal, timeoutMs: (this.#kept.ttl * 1000) / 3 };
+    const hasMoved = await hasMovedTo(by, this.#clusterId, this.#transport, options);
+    if (signal.aborted) return;
+    if (hasMoved) {
+      this.#clusterId = by.clusterId;
+      return void this.emit('renewed', this.#kept.ttl);
+    }
     this.#client.release(this.id);
     // This renewal has restarted the TTL, for which the restored keys would block other sessions.
     this.#client.revoke(this.id).catch(() => undefined);

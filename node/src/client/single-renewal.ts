@@ -3,6 +3,7 @@ import { EtcdError, isEtcdError } from '../base/errors.ts';
 import { checkOptions } from './arguments.ts';
 import { KeepAliver, type KeptLease } from './keep-alive.ts';
 import type { CallOptions } from './options.ts';
+import type { Responder } from './planned-move.ts';
 import { pause, unlessAborted } from './retry.ts';
 import type { Transport } from './transport.ts';
 
@@ -24,7 +25,7 @@ export async function renewOnce(
   transport: Transport,
   id: bigint,
   options: CallOptions,
-): Promise<Confirmed> {
+): Promise<Confirmed & Responder> {
   checkOptions(options, []);
   const keeper = new KeepAliver(transport);
   const { signal } = options;
@@ -32,15 +33,14 @@ export async function renewOnce(
   const nowMs = performance.now();
   const timeoutMs = options.timeoutMs ?? transport.timeoutMs;
   try {
-    const renewed = new Promise<Confirmed>((resolve, reject) => {
+    const renewed = new Promise<Confirmed & Responder>((resolve, reject) => {
       const kept: KeptLease = {
         id,
         ttl: Math.ceil(timeoutMs / 1000),
         nextSendMs: nowMs,
         deadlineMs: nowMs + timeoutMs,
         askedMs: undefined,
-        onRenewed: (clusterId) =>
-          resolve({ id, ttl: kept.ttl, endsMs: kept.deadlineMs, clusterId }),
+        onRenewed: (by) => resolve({ id, ttl: kept.ttl, endsMs: kept.deadlineMs, ...by }),
         onLost: (reason) => {
           if (reason === 'gone') reject(new EtcdError('LeaseNotFound'));
           else if (reason === 'late') reject(new EtcdError('DeadlineExceeded'));
@@ -81,7 +81,7 @@ export async function renewSeparately(
       kept.deadlineMs = outcome.endsMs;
       kept.nextSendMs = outcome.endsMs - (outcome.ttl * 1000 * 2) / 3;
       keeper.add(kept);
-      return kept.onRenewed(outcome.clusterId);
+      return kept.onRenewed(outcome);
     }
     if (isEtcdError(outcome.error, 'LeaseNotFound')) {
       keeper.remove(kept.id);

@@ -2,6 +2,7 @@
 import { isEtcdError } from '../base/errors.ts';
 import type { Method } from '../wire/codec.ts';
 import { AuthService } from '../wire/gen/rpc.ts';
+import type { Endpoint } from './endpoints.ts';
 import type { ClientOptions } from './options.ts';
 
 /** Makes a call without a token. */
@@ -9,6 +10,7 @@ export type PlainCall = <Req, Res>(
   method: Method<Req, Res>,
   request: Req,
   deadlineMs: number,
+  preferred: Endpoint | undefined,
 ) => Promise<Res>;
 
 export class TokenSource {
@@ -18,6 +20,11 @@ export class TokenSource {
   readonly #call: PlainCall;
   /** The pending or completed fetch, shared by all calls. */
   #fetched: Promise<string | undefined> | undefined;
+  /**
+   * Where the next login is tried first. After a planned move, other endpoints can belong to the
+   * former primary, whose tokens the new one rejects.
+   */
+  #rejectedBy: Endpoint | undefined;
 
   constructor(options: ClientOptions, call: PlainCall) {
     this.#fixed = options.token;
@@ -49,7 +56,8 @@ export class TokenSource {
    * would send the same one. With certificate authentication there is no token, and a retry sees
    * the server's new state.
    */
-  invalidate(): boolean {
+  invalidate(rejectedBy: Endpoint | undefined): boolean {
+    this.#rejectedBy = rejectedBy;
     this.#fetched = undefined;
     return this.#fixed === undefined;
   }
@@ -57,8 +65,10 @@ export class TokenSource {
   async #fetch(user: string, deadlineMs: number): Promise<string | undefined> {
     const { authenticate } = AuthService;
     const request = authenticate.request.create({ name: user, password: this.#password });
+    const preferred = this.#rejectedBy;
+    this.#rejectedBy = undefined;
     try {
-      const response = await this.#call(authenticate, request, deadlineMs);
+      const response = await this.#call(authenticate, request, deadlineMs, preferred);
       return response.token;
     } catch (error) {
       // Authentication may be enabled later. Until then, calls need no token.

@@ -30,6 +30,8 @@ const MAX_TOKEN_REFRESHES = 3;
 export interface UnaryOptions extends CallOptions {
   readonly retry: RetryPolicy;
   readonly attempts?: Attempts;
+  /** Gets the first attempt, if it is ready. */
+  readonly preferred?: Endpoint | undefined;
 }
 
 /** Updated while the call is in progress. */
@@ -64,8 +66,8 @@ export class Transport implements Caller {
   constructor(options: ClientOptions) {
     this.pool = new EndpointPool(options);
     this.timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    this.#tokens = new TokenSource(options, (method, request, deadlineMs) =>
-      this.#attempts(method, request, deadlineMs, { retry: 'repeatable' }, false),
+    this.#tokens = new TokenSource(options, (method, request, deadlineMs, preferred) =>
+      this.#attempts(method, request, deadlineMs, { retry: 'repeatable', preferred }, false),
     );
   }
 
@@ -127,8 +129,8 @@ export class Transport implements Caller {
   }
 
   /** Discards a token that the server rejected. Returns false if fetching another cannot help. */
-  refreshToken(): boolean {
-    return this.#tokens.invalidate();
+  refreshToken(rejectedBy: Endpoint | undefined): boolean {
+    return this.#tokens.invalidate(rejectedBy);
   }
 
   close(): void {
@@ -147,13 +149,14 @@ export class Transport implements Caller {
     options: UnaryOptions,
     authorized: boolean,
   ): Promise<Res> {
-    const { signal, attempts } = options;
+    const { signal, attempts, preferred } = options;
     const endpoints = options.endpoint === undefined ? this.pool.size : 1;
     let refreshes = 0;
     /** The error of an attempt that may have been executed. */
     let uncertain: unknown;
     for (let attempt = 1; ; attempt++) {
       const endpoint =
+        (attempt === 1 && this.pool.ifReady(preferred)) ||
         (options.endpoint === undefined && !signal?.aborted && this.pool.readyNow()) ||
         (await this.pool.ready(deadlineMs, signal, options.endpoint));
       let token: string | undefined;
@@ -169,7 +172,7 @@ export class Transport implements Caller {
         if (signal?.aborted) throw signal.reason;
         this.#blame(endpoint, error);
         if (authorized && isTokenError(error) && refreshes++ < MAX_TOKEN_REFRESHES) {
-          if (this.#tokens.invalidate()) continue;
+          if (this.#tokens.invalidate(endpoint)) continue;
         }
         if (!mayRetry(error, options.retry, endpoints) || Date.now() >= deadlineMs)
           throw isNotConnected(error) ? (uncertain ?? error) : error;

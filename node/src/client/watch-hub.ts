@@ -11,6 +11,7 @@ import {
 } from '../wire/gen/rpc.ts';
 import { checkOptions } from './arguments.ts';
 import { abandonStream } from './channel.ts';
+import type { Endpoint } from './endpoints.ts';
 import { errorFromCancelReason, toClientError, WatchCompactedError } from './errors.ts';
 import { SELECTORS, type Bytes } from './keys.ts';
 import type { Namespace } from './namespace.ts';
@@ -51,6 +52,7 @@ export class WatchHub {
    */
   readonly #nextCreated = this.#creating.values();
   #call: Call | undefined;
+  #endpoint: Endpoint | undefined;
   #connecting = false;
   #failures = 0;
   #tokenRefreshes = 0;
@@ -139,6 +141,7 @@ export class WatchHub {
       if (this.#failures > 1) await pause(backoffMs(this.#failures - 1), signal);
       const { call, endpoint } = await this.#transport.openStream(WatchService.watch, signal);
       this.#call = call;
+      this.#endpoint = endpoint;
       this.#hasConnected = true;
       call.on('data', (response: WireResponse) => {
         if (this.#call === call) this.#receive(call, response);
@@ -184,7 +187,9 @@ export class WatchHub {
   }
 
   #mayRefreshToken(): boolean {
-    return this.#tokenRefreshes++ < MAX_TOKEN_REFRESHES && this.#transport.refreshToken();
+    return (
+      this.#tokenRefreshes++ < MAX_TOKEN_REFRESHES && this.#transport.refreshToken(this.#endpoint)
+    );
   }
 
   #dropCall(): void {

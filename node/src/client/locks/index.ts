@@ -6,7 +6,7 @@
 // warns, unless that key itself is denied for a whole TTL.
 //
 // - session.ts ties the keys to a lease, so they are deleted when their owner dies. The session
-//   ends before that lease can expire, and when the cluster ID changes.
+//   ends before that lease can expire, and when the cluster ID changes, except in a planned move.
 // - wait-queues.ts lets one task of a session use a key at a time, and deletes the keys that failed
 //   calls leave behind.
 // - queue-entry.ts makes a task the holder once no older key exists and its own still does. It also

@@ -14,7 +14,7 @@ export interface SessionOptions extends CallOptions {
 
 /**
  * A session lasts until it is closed, its lease is lost, or a restore gives the cluster a new ID.
- * Its keys are deleted with it.
+ * It continues through a planned move to a standby. Its keys are deleted with it.
  * @example await using session = await client.session(); // closed at the end of the block
  */
 export class Session implements AsyncDisposable {

@@ -11,11 +11,13 @@ import {
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { decode, encode, type Codec, type Method } from '../../wire/codec.ts';
+import { ArchiveService } from '../../wire/gen/archive.ts';
 import {
   AuthService,
   KVService,
   LeaseKeepAliveResponse,
   LeaseService,
+  ResponseHeader,
   WatchRequest,
   WatchService,
   type LeaseKeepAliveRequest,
@@ -48,12 +50,15 @@ export interface WatchCall {
   fail(code: number, details: string): void;
 }
 
+type RenewalCall = ServerDuplexStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
 type Response = (call: UnaryCall<unknown>) => unknown;
 
 export class FakeServer {
   readonly watches: WatchCall[] = [];
   /** Called for each watch request. */
   onWatchRequest: ((call: WatchCall, request: WatchRequest) => void) | undefined;
+  /** What renewals report. */
+  clusterId = 0n;
   /** Paths of the unary calls, in order of arrival. */
   readonly calls: string[] = [];
   readonly #responses = new Map<string, Response>();
@@ -66,7 +71,8 @@ export class FakeServer {
 
   static async start(): Promise<FakeServer> {
     const fake = new FakeServer();
-    for (const service of [KVService, AuthService, LeaseService, WatchService]) fake.#add(service);
+    for (const service of [KVService, AuthService, LeaseService, WatchService, ArchiveService])
+      fake.#add(service);
     fake.#port = await new Promise((resolve, reject) => {
       const credentials = ServerCredentials.createInsecure();
       fake.#server.bindAsync('127.0.0.1:0', credentials, (error, port) =>
@@ -132,7 +138,7 @@ export class FakeServer {
         implementation[name] = (call: ServerDuplexStream<WatchRequest, WatchResponse>) =>
           this.#watch(call);
       } else if (path === LeaseService.leaseKeepAlive.path) {
-        implementation[name] = renewAll;
+        implementation[name] = (call: RenewalCall) => renewAll(call, this);
       }
     }
     this.#server.addService(definition, implementation);
@@ -177,10 +183,11 @@ export class FakeServer {
 }
 
 /** Renews every lease for one minute. */
-function renewAll(call: ServerDuplexStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>): void {
-  call.on('data', ({ id }: LeaseKeepAliveRequest) =>
-    call.write(LeaseKeepAliveResponse.create({ id, ttl: 60 })),
-  );
+function renewAll(call: RenewalCall, server: FakeServer): void {
+  call.on('data', ({ id }: LeaseKeepAliveRequest) => {
+    const header = ResponseHeader.create({ clusterId: server.clusterId });
+    call.write(LeaseKeepAliveResponse.create({ header, id, ttl: 60 }));
+  });
   call.on('error', () => undefined);
   call.on('end', () => call.end());
 }
