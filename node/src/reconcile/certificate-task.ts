@@ -21,6 +21,7 @@ import {
   STOPPED,
   WaitTimer,
   acted,
+  degraded,
   failed,
   progressing,
   waitingText,
@@ -147,6 +148,7 @@ export class CertificateTask implements Task {
       return (this.timer.elapsedMs('invalid') > this.invalidWaitMs ? failed : progressing)(
         action.message,
       );
+    if (action.kind === 'wait' && action.isForOperator) return degraded(action.message);
     // Members change their URLs through Raft.
     if (action.kind === 'set-policy' && gate && snapshot.statefulSet?.spec?.replicas === 0)
       return STOPPED;

@@ -26,8 +26,9 @@ export function plan(input: PlanInput): Step {
   const certificates = needsCertificates ? planCertificates(input, usesTls) : undefined;
   const next = nextPolicy(policy, target);
   if (certificates?.inBackground && next) return awaitGracePeriod(certificates);
-  // Waiting for the old CA's clients can take months, so that wait comes after all other work.
-  if (certificates && !waitsForOldClients(certificates))
+  // Waiting for the old CA's clients or for the operator can take months, so that wait comes after
+  // all other work.
+  if (certificates && !isOpenEnded(certificates))
     return changeCertificates(input, policy, certificates);
   if (next) return changePolicy(input, policy, next);
 
@@ -51,7 +52,8 @@ function awaitGracePeriod(certificates: Step): Step {
   return { ...certificates, inBackground: undefined };
 }
 
-const waitsForOldClients = ({ clients }: Step): boolean => (clients?.idleMs ?? 0) > 0;
+const isOpenEnded = ({ clients, action }: Step): boolean =>
+  (clients?.idleMs ?? 0) > 0 || (action.kind === 'wait' && action.isForOperator === true);
 
 /** Members need not load unused certificates, but all of them must have stopped using TLS first. */
 function changeCertificates({ observed }: PlanInput, policy: Policy, certificates: Step): Step {

@@ -15,6 +15,7 @@ import { anchorsOf, chainsTo, keyMatches, neededFor } from './checks.ts';
 import type { Offer } from './issuers/offer.ts';
 import { keepsOldClients, linksFrom, planLink } from './links.ts';
 import { ROLES, type Role } from './names.ts';
+import { awaitSharedBundle } from './shared-bundle.ts';
 import type { PlanInput, Step } from './step.ts';
 import { areActive, isRetired, signerOf, type Signer } from './trust.ts';
 import { idleMinutesOf, planRemoval, planRetired, planReturn } from './retirement.ts';
@@ -113,6 +114,8 @@ function planActivation(rotation: Rotation): Step | undefined {
   });
   const action = recorded('activate-ca', { ...trust, signers }, ready);
   if (!isInUse) return { action };
+  const wait = awaitSharedBundle(rotation);
+  if (wait !== undefined) return { action: wait };
   const gate = trustGate(observed);
   const isLinked = keepsOldClients(rotation, offer);
   // Not every library finds the link in a chain that also has the user's own intermediates or root.

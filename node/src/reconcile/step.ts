@@ -124,8 +124,8 @@ export type Action =
       readonly bundle: string;
     }
   | { readonly kind: 'set-policy'; readonly from: Policy | undefined; readonly policy: Policy }
-  /** Wait for cert-manager. */
-  | { readonly kind: 'wait'; readonly message: string }
+  /** Wait for cert-manager, or for a step of the operator that must not hold up deployments. */
+  | { readonly kind: 'wait'; readonly message: string; readonly isForOperator?: true }
   /** The operator must fix something first. */
   | { readonly kind: 'fail'; readonly message: string }
   | { readonly kind: 'done' };
