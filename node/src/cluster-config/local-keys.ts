@@ -9,6 +9,8 @@ const LOCATION = 'Used by the next `binnacle backup` or `restore`. The archiver 
 export const LOCAL_KEYS: Readonly<Record<string, string>> = {
   name: FIXED,
   members: 'Members join or leave one at a time',
+  'local.trustBundle':
+    'Members restart one at a time when it is set or removed. Changes of the file apply immediately',
   local: FIXED,
   autoCompaction: RESTART,
   extraFlags: RESTART,

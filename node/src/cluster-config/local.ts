@@ -18,6 +18,11 @@ export const local = section({
   peerPort: port(2380)
     .default(2380)
     .describe('Peer port of the first member. Each further member adds 10.'),
+  trustBundle: text('the path of a file')
+    .default('')
+    .describe(
+      'File with further CAs that members and clients trust, such as the .binnacle/pki/ca.crt of a standby. The path is relative to cluster.yaml.',
+    ),
 });
 
 /** Why these ports do not work for this many members, or undefined if they do. */
