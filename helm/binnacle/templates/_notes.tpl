@@ -27,6 +27,15 @@ bootstrap.from is set: if no member has data, clients are served only after the 
 If the cluster has a new CA, then restart clients that read ca.crt only once, such as etcd's Go client.
 {{- end }}
 {{- end }}
+{{- if include "binnacle.hasStandby" . }}
+
+standby.from is set: a standby serves no client until it is promoted (docs/tasks/standby.md). To see its role and lag:
+  kubectl -n {{ $ns }} exec {{ $name }}-0 -- binnacle doctor
+{{- end }}
+{{- with .Values.standby.stepDownFor }}
+
+standby.stepDownFor is set: the cluster stops serving clients permanently. Set standby.promote=planned on {{ . }}.
+{{- end }}
 
 Wait for the cluster to become ready, then check its status:
   kubectl -n {{ $ns }} rollout status statefulset/{{ $name }}

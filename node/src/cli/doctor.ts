@@ -18,6 +18,7 @@ import { observe, type Connection } from '../status/observe.ts';
 import { podStartFinding } from './doctor/pod-start.ts';
 import { observeOwnReconciler } from '../status/reconciler.ts';
 import { report } from '../status/report.ts';
+import { promotionNotes, standbyNotes } from '../status/standby.ts';
 import { soleCommand } from '../terminal/program.ts';
 import type { Finding } from '../status/finding.ts';
 
@@ -56,6 +57,7 @@ export async function observeCluster(flags: Flags, withHash: boolean): Promise<O
     endpoints: await endpointsOf(flags),
     tls: tlsOf(flags),
     node: ownMember(flags),
+    isOwnPod: !flags.isGiven('endpoints') && process.env[TLS_DIR_VARIABLE] !== undefined,
     withClient: (work, endpoints) => withClient(flags, work, endpoints),
   };
   return observe(cluster, { withHash, backupStatusFile: flags.text('backup-status-file') });
@@ -66,7 +68,7 @@ export async function findingsOf(flags: Flags, seen: Observation) {
   const waiting = await podStartFinding(process.env);
   const reconciler = flags.isGiven('endpoints') ? undefined : await observeOwnReconciler();
   const declared = await declaredFindings(flags, seen, reconciler?.conditions ?? []);
-  const reported = [...declared, ...(reconciler?.findings ?? [])];
+  const reported = [...promotionNotes(seen), ...declared, ...(reconciler?.findings ?? [])];
   const ready = reported.filter(({ severity }) => severity === 'note');
   const findings = [
     ...(waiting === undefined ? [] : [waiting]),
@@ -82,7 +84,13 @@ async function examine(flags: Flags): Promise<void> {
   const migration = await observeMigration(flags, seen);
   const { findings, ready } = await findingsOf(flags, seen);
   if (format === 'json') {
-    const all = [...findings, ...ready, ...memberNotes(seen), ...migrationNotes(migration)];
+    const all = [
+      ...findings,
+      ...ready,
+      ...memberNotes(seen),
+      ...standbyNotes(seen),
+      ...migrationNotes(migration),
+    ];
     process.stdout.write(printableLines(`${JSON.stringify(all, undefined, 2)}\n`));
   } else {
     process.stdout.write(migrationLine(migration) + report(seen, findings, ready));

@@ -1,6 +1,14 @@
 // Queries the state of continuous archiving in a member pod.
 import { ARCHIVE_STATUS_ARGS, archiveStateOf, type ArchiveState } from '../status/archive-state.ts';
 import type { Kubectl } from './kubectl.ts';
+import { readRole } from './role.ts';
+
+const PAUSED: ArchiveState = {
+  isStarted: undefined,
+  isHealthy: true,
+  lagMs: undefined,
+  summary: 'paused until the cluster is promoted',
+};
 
 /**
  * Undefined unless backup.continuous is set.
@@ -13,6 +21,7 @@ export async function gatherArchiveState(
 ): Promise<ArchiveState | undefined> {
   const found = await kubectl.try(['get', 'deployment', `${cluster}-archive`, '-o', 'name']);
   if (found.stdout.trim() === '') return undefined;
+  if ((await readRole(kubectl, cluster))?.role === 'standby') return PAUSED;
   if (pod === undefined) return archiveStateOf('');
   return archiveStateOf((await kubectl.tryInPod(pod, ARCHIVE_STATUS_ARGS)).stdout);
 }

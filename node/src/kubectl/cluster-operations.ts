@@ -3,6 +3,7 @@ import { printableLines } from '../base/index.ts';
 import { podProblemLines } from '../kubernetes/index.ts';
 import { planIn } from '../kubernetes/plan-line.ts';
 import { Problem } from '../terminal/problem.ts';
+import { NO_BACKUP_TAKEN } from '../status/archive-state.ts';
 import type { RestoreArguments } from './change-flags.ts';
 import { gatherStatus } from './cluster-status.ts';
 import { runJob } from './job.ts';
@@ -81,7 +82,9 @@ export async function makeBackupOf(
   flags: readonly string[] = [],
 ): Promise<number> {
   screen.line('Taking a backup and verifying it by restoring it into a temporary member.');
-  await runTask(target, { title: 'backup', args: ['backup', 'run', ...flags] }, screen);
+  const log = await runTask(target, { title: 'backup', args: ['backup', 'run', ...flags] }, screen);
+  // The Job succeeds for the sake of the schedule, but the user has asked for a backup.
+  if (log.includes(NO_BACKUP_TAKEN)) return 1;
   const preview = flags.includes('--secondary') ? 'restore --secondary --plan' : 'restore --plan';
   screen.line(`\nTo preview a restore: ${target.commandLine(preview)}`);
   return 0;

@@ -18,6 +18,18 @@ import type { Kubectl } from './kubectl.ts';
 import { reachablePod, selectorOf } from './member-pod.ts';
 import type { PrintedPod, PrintedSet } from './objects.ts';
 import { gatherReconcilerState } from './reconciler-state.ts';
+import { readRole } from './role.ts';
+
+const standbyProgress = z.object({
+  source: z.string(),
+  revision: z.number(),
+  completeUntilMs: z.number(),
+  lagMs: z.number(),
+  isSourceSilent: z.boolean(),
+  isDestinationSilent: z.boolean(),
+  steppedDownFor: z.string(),
+  problem: z.string(),
+});
 
 /** An item of `binnacle doctor -w json`. */
 const reported = z.object({
@@ -28,10 +40,14 @@ const reported = z.object({
   member: z
     .object({
       name: z.string(),
-      role: z.enum(['leader', 'follower', 'learner', 'no leader']).optional().catch(undefined),
+      role: z
+        .enum(['leader', 'follower', 'learner', 'no leader', 'standby'])
+        .optional()
+        .catch(undefined),
       binnacleVersion: z.string().optional(),
       revision: z.number().optional(),
       dbSize: z.number().optional(),
+      standby: standbyProgress.optional().catch(undefined),
     })
     .optional(),
 });
@@ -76,13 +92,14 @@ export async function gatherStatus(
     askMembers(kubectl, reachable),
     gatherArchiveState(kubectl, name, reachable),
   ]);
-  const [pods, reconciler, config, tls, secret, backup] = await Promise.all([
+  const [pods, reconciler, config, tls, secret, backup, role] = await Promise.all([
     kubectl.list<PrintedPod>('pods', `${selectorOf(name)},app.kubernetes.io/component=member`),
     gatherReconcilerState(kubectl, name),
     readData(kubectl, 'configmap', `${name}-config`),
     readData(kubectl, 'configmap', `${name}-tls`),
     readData(kubectl, 'secret', serverTls),
     readData(kubectl, 'configmap', `${name}-backup-status`),
+    readRole(kubectl, name),
   ]);
   // Not every user may list them.
   const zones = zonesOf(
@@ -97,6 +114,10 @@ export async function gatherStatus(
     members: pods
       .map((pod) => ({ ...memberRow(pod, responses), zone: zones.get(pod.metadata.name) ?? '' }))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
+    role,
+    steppedDown: findings
+      .find(({ state }) => state === 'stepped-down')
+      ?.what.replace(/^\S+ has /, ''),
     alarms: findings.filter(({ severity }) => severity === 'critical').map(alarmOf),
     policy: recordOf(storedPolicy, tls['policy.json']),
     certificateNotAfter: notAfter(Buffer.from(secret['tls.crt'] ?? '', 'base64').toString()),
@@ -141,6 +162,7 @@ function memberRow(
     node: pod.spec.nodeName ?? '',
     state: deletionTimestamp === undefined ? state : 'terminating',
     role: response?.role,
+    standby: response?.standby,
     version: response?.binnacleVersion,
     revision: response?.revision,
     dbSize: response?.dbSize,

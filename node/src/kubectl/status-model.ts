@@ -1,4 +1,6 @@
 // The data shown by `status` for a cluster on Kubernetes.
+import type { StandbyProgress, StandbyState } from '../base/index.ts';
+import type { Paint } from '../terminal/paint.ts';
 import type { BackupStatus } from '../wire/backup-status.ts';
 import type { ClientStatus } from '../status/clients.ts';
 import type { ArchiveState } from '../status/archive-state.ts';
@@ -15,7 +17,8 @@ export interface MemberRow {
    */
   readonly state: string;
   /** Undefined if the member does not respond. */
-  readonly role: 'leader' | 'follower' | 'learner' | 'no leader' | undefined;
+  readonly role: 'leader' | 'follower' | 'learner' | 'no leader' | 'standby' | undefined;
+  readonly standby?: StandbyProgress | undefined;
   readonly version: string | undefined;
   readonly revision: number | undefined;
   readonly dbSize: number | undefined;
@@ -32,6 +35,10 @@ export interface StatusModel {
   readonly image: string;
   readonly desired: number;
   readonly members: readonly MemberRow[];
+  /** Undefined unless the cluster has used the `standby` settings. */
+  readonly role?: StandbyState | undefined;
+  /** If the cluster has stepped down, a member's finding without the member's name. */
+  readonly steppedDown?: string | undefined;
   readonly alarms: readonly string[];
   readonly clients?: readonly ClientStatus[];
   readonly policy:
@@ -46,3 +53,6 @@ export interface StatusModel {
   /** Only with backup.continuous. */
   readonly archive?: ArchiveState | undefined;
 }
+
+/** A footer line and its style. */
+export type Line = readonly [text: string, style?: Paint | undefined];

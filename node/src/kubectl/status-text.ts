@@ -7,16 +7,20 @@ import {
   needsAttention,
   placementRisks,
 } from '../kubernetes/index.ts';
-import { paint, type Paint } from '../terminal/paint.ts';
+import { paint } from '../terminal/paint.ts';
 import { ageText } from '../base/index.ts';
 import { asOfText } from '../status/reconciler.ts';
 import { alignedLines } from '../terminal/table.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
 import { MEMBERS_CHANGED, type ReconcilerState } from './reconciler-state.ts';
-import { DAMAGED, type BackupRecord, type MemberRow, type StatusModel } from './status-model.ts';
-
-/** A footer line and its style. */
-type Line = readonly [text: string, style?: Paint | undefined];
+import { roleLines } from './role.ts';
+import {
+  DAMAGED,
+  type BackupRecord,
+  type Line,
+  type MemberRow,
+  type StatusModel,
+} from './status-model.ts';
 
 const NOTHING = '–';
 const DAY_MS = 86_400_000;
@@ -88,12 +92,13 @@ function upkeepLines(model: StatusModel, now: Date): Line[] {
   );
   for (const { what, advice } of placementRisks(members.filter(({ role }) => role !== 'learner')))
     lines.push([`! ${what}`, 'yellow'], [`  → ${advice}`]);
-  lines.push(tlsLine(model, now));
+  lines.push(...roleLines(model), tlsLine(model, now));
   if (reconciler !== undefined) lines.push(...reconcilerLines(reconciler, members, now));
   for (const { state, summary } of clients)
     lines.push([`client      ${summary}`, state === 'ready' ? undefined : 'red']);
   lines.push(...backupLines(model, now));
-  if (secondary !== undefined) lines.push(...backupResultLines(secondary.status, now, 'secondary'));
+  if (secondary !== undefined && !isPaused(model))
+    lines.push(...backupResultLines(secondary.status, now, 'secondary'));
   if (archive !== undefined)
     lines.push([`archive     ${archive.summary}`, archive.isHealthy ? undefined : 'red']);
   return lines;
@@ -142,7 +147,13 @@ function renewalText(issuer: string | undefined): string {
   return issuer === 'provided' ? '; renew their Secrets before then' : ', renewed automatically';
 }
 
-function backupLines({ backup, configured }: StatusModel, now: Date): Line[] {
+const isPaused = ({ role, steppedDown }: StatusModel): boolean =>
+  role?.role === 'standby' || steppedDown !== undefined;
+
+function backupLines(model: StatusModel, now: Date): Line[] {
+  const { backup, configured } = model;
+  if (configured?.hasBackups !== false && isPaused(model))
+    return [['backup      paused until the cluster is promoted']];
   if (configured?.hasBackups !== false) return backupResultLines(backup, now);
   // Earlier or manual backups can still be restored.
   const results = backup === undefined ? [] : backupResultLines(backup, now);

@@ -55,7 +55,9 @@ export const PERSISTENT_VOLUME_CLAIMS = resource<PersistentVolumeClaim>(
 );
 export const DEPLOYMENTS = resource<Deployment>('apps', 'v1', 'Deployment', 'deployments');
 export const STATEFUL_SETS = resource<StatefulSet>('apps', 'v1', 'StatefulSet', 'statefulsets');
-export const CRON_JOBS = resource<KubernetesObject>('batch', 'v1', 'CronJob', 'cronjobs');
+export const CRON_JOBS = resource<
+  KubernetesObject & { readonly status?: { readonly lastSuccessfulTime?: string } }
+>('batch', 'v1', 'CronJob', 'cronjobs');
 export const LEASES = resource<Lease>('coordination.k8s.io', 'v1', 'Lease', 'leases');
 export const CERTIFICATES = resource<Certificate>(
   'cert-manager.io',

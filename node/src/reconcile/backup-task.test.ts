@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest';
-import { CONFIG_MAPS, CRON_JOBS, type KitFile } from '../kubernetes/index.ts';
+import {
+  CONFIG_MAPS,
+  CRON_JOBS,
+  placeholderRecord,
+  recordData,
+  type KitFile,
+} from '../kubernetes/index.ts';
 import { backupTask } from './backup-task.ts';
 import type { TaskDeps } from './task.ts';
 import { MemoryApi } from './testing/memory-api.ts';
@@ -54,4 +60,23 @@ test('without the CronJob, the wait is measured from the first check', async () 
   const { after } = start({ 'status.json': SUCCESS }, []);
   expect((await after(300)).reason).toBe('Deferred');
   expect((await after(501)).reason).toBe('Degraded');
+});
+
+test('a standby has no overdue backup, also after its promotion', async () => {
+  const { api, after } = start({}, ['db-backup', 'db-secondary']);
+  const become = (role: 'standby' | 'primary') => {
+    const standby = { role, epoch: 0, usedRequests: [], candidates: {} };
+    const data = recordData({ ...placeholderRecord(undefined, 'db-0', new Date()), standby });
+    api.put(CONFIG_MAPS, { metadata: { name: 'db-cluster' }, data });
+  };
+  become('standby');
+  expect(await after(100)).toMatchObject({
+    reason: 'UpToDate',
+    message: expect.stringMatching(/^paused/),
+  });
+  become('primary');
+  const status = { lastSuccessfulTime: new Date(START_MS + 96 * HOUR_MS).toISOString() };
+  api.put(CRON_JOBS, { metadata: { name: 'db-backup' }, status });
+  expect((await after(101)).reason).toBe('Deferred');
+  expect((await after(145)).reason).toBe('Degraded');
 });

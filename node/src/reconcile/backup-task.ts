@@ -1,11 +1,12 @@
 // The task for backups. It maintains their volume, and reports what the backup jobs have recorded.
 import { ageText } from '../base/index.ts';
-import { CONFIG_MAPS, CRON_JOBS, type KitFile } from '../kubernetes/index.ts';
+import { CONFIG_MAPS, CRON_JOBS, isStandby, type KitFile } from '../kubernetes/index.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
 import { BACKUP_DUE_HOURS, storedBackupStatus } from '../wire/backup-status.ts';
 import { deferred, degraded, upToDate, type Outcome, type Task, type TaskDeps } from './task.ts';
 import { growBackupVolume, reportGrowth } from './volumes/grow.ts';
+import { readRecord } from './volumes/observe.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -27,9 +28,15 @@ export function backupTask(deps: TaskDeps): Task {
       const growth = await growBackupVolume(deps.api, kit);
       await reportGrowth(deps, growth, isNew);
       if (growth.problems.length > 0) throw new Error(growth.problems.join('; '));
+      if (await isFollowing(deps, kit)) return upToDate('paused until the standby is promoted');
       return lastRuns(deps, kit, firstSeenMs);
     },
   };
+}
+
+async function isFollowing({ api }: TaskDeps, kit: KitFile): Promise<boolean> {
+  const record = await readRecord(api, kit).catch(() => undefined);
+  return record !== undefined && isStandby(record);
 }
 
 function schedulesOf({ name, backup, secondaryBackup }: KitFile): Schedule[] {
@@ -91,7 +98,9 @@ async function firstRun(
   firstSeenMs.set(name, seenMs);
   // The CronJob's age only makes the warning come sooner.
   const cronJob = await api.find(CRON_JOBS, { namespace, name }).catch(() => undefined);
-  const waitedMs = nowMs - (Date.parse(cronJob?.metadata.creationTimestamp ?? '') || seenMs);
+  // The Jobs of a standby, or of a cluster that has stepped down, succeed and record nothing.
+  const since = cronJob?.status?.lastSuccessfulTime ?? cronJob?.metadata.creationTimestamp;
+  const waitedMs = nowMs - (Date.parse(since ?? '') || seenMs);
   if (stopped === true || waitedMs < dueHours * HOUR_MS)
     return deferred(`waiting for the first scheduled ${kind}`);
   return degraded(

@@ -5,6 +5,9 @@ import { jsonRecordIn } from '../platform/json-record.ts';
 
 export const ARCHIVE_STATUS_ARGS = ['archive', '--status', '--write-out=json'];
 
+/** Printed by a backup Job of a standby, or of a cluster that has stepped down. */
+export const NO_BACKUP_TAKEN = 'no backup was taken';
+
 /** Writes that are older than this and not archived are highlighted. */
 const LAG_WARNING_MS = 90_000;
 

@@ -15,6 +15,7 @@ import type { EndpointObservation, Observation } from './observation.ts';
 import { hasCertificateError, peerCertificateFindings } from './peer-certificates.ts';
 import { quorumFindings } from './quorum.ts';
 import { isReachable, loginFindings, responds } from './rejections.ts';
+import { hasSteppedDown, isFollowing, standbyFindings } from './standby.ts';
 import { bestView, quorumServes } from './views.ts';
 import type { Finding } from './finding.ts';
 import type { Severity } from './states.ts';
@@ -26,8 +27,12 @@ const BEHIND_ENTRIES = 1_000;
 const SLOW_MS = 500;
 const ORDER: readonly Severity[] = ['critical', 'warning', 'note'];
 
+const bySeverity = (a: Finding, b: Finding): number =>
+  ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity);
+
 /** Returns the most severe findings first; empty for a healthy cluster. */
 export function diagnose(seen: Observation): Finding[] {
+  if (isFollowing(seen)) return standbyFindings(seen).sort(bySeverity);
   const responded = seen.endpoints.filter((one) => one.status !== undefined);
   const handshakes = handshakeFindings(seen);
   if (!seen.endpoints.some(responds))
@@ -48,13 +53,14 @@ export function diagnose(seen: Observation): Finding[] {
     ...responded.flatMap((one) => member(one, nameOf(one, seen.members))),
     ...certificateFindings(seen),
     ...clockFindings(seen),
-    ...backupFindings(seen),
+    // A cluster that has stepped down takes no backups.
+    ...(hasSteppedDown(seen) ? [] : backupFindings(seen)),
     ...archiveFindings(seen),
     ...placementRisks(seen.nodes ?? []),
     ...leaderZoneRisks(seen.leaderZones ?? [], seen.nodes ?? [], seen.namespace ?? ''),
   ];
   if (findings.every(({ severity }) => severity === 'note')) findings.push(...unchecked(seen));
-  return findings.sort((a, b) => ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity));
+  return findings.sort(bySeverity);
 }
 
 /** Failed queries that no other finding explains. */

@@ -1,4 +1,5 @@
 // The state that `binnacle doctor` collects. It is plain data, so diagnosis needs no cluster.
+import type { Promotion } from '../base/index.ts';
 import type { PlacedMember, PodProblem } from '../kubernetes/index.ts';
 import type { Alarm, ArchiveStatus, HashResult, Member, StatusResult } from '../client/index.ts';
 import type { StateReport } from '../wire/member-states.ts';
@@ -103,6 +104,8 @@ export interface Observation {
   readonly leaderZones?: readonly string[];
   /** Known whenever `leaderZones` is. */
   readonly namespace?: string;
+  /** The last one. Only known inside a member's pod. */
+  readonly promotion?: Promotion | undefined;
   readonly node?: NodeObservation | undefined;
   readonly nowMs: number;
   readonly endpoints: readonly EndpointObservation[];

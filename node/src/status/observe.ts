@@ -23,6 +23,8 @@ import { certificatesIn } from './certificates.ts';
 import { statusFromMetrics } from './poll.ts';
 import { brokenLinksIn } from './links.ts';
 import { observePlacement } from './member-nodes.ts';
+import { observeOwnCluster } from './own-cluster.ts';
+import { isFollowing } from './standby.ts';
 import { handshakeErrorOf } from '../platform/x509/rejection.ts';
 import type { CertificateObservation, EndpointObservation, Observation } from './observation.ts';
 
@@ -34,6 +36,8 @@ export interface Connection {
   readonly tls: TlsOptions | undefined;
   /** Set if the endpoints are those of this control plane node. */
   readonly node?: KubeadmMember | undefined;
+  /** The endpoint is that of the member in this pod. */
+  readonly isOwnPod?: boolean;
   withClient<T>(work: (client: Client) => Promise<T>, endpoints?: readonly string[]): Promise<T>;
 }
 
@@ -50,12 +54,19 @@ export async function observe(cluster: Connection, options: ObserveOptions): Pro
   const backup = observeBackup(options.backupStatusFile);
   const secondaryBackup = observeBackup(secondaryStatusPath(options.backupStatusFile) ?? '');
   const node = cluster.node && (await observeNode(cluster.node));
-  const given = await observeEndpoints(cluster, endpoints);
+  const [first, own] = await Promise.all([
+    observeEndpoints(cluster, endpoints),
+    cluster.isOwnPod === true ? observeOwnCluster() : undefined,
+  ]);
+  const urls = own?.addresses.map((one) => `${new URL(endpoints[0] ?? '').protocol}//${one}`) ?? [];
+  const hasOthers = isFollowing({ endpoints: first }) && urls.length > 1;
+  const given = hasOthers ? await observeEndpoints(cluster, urls) : first;
   const seen = given.some((one) => one.status !== undefined)
     ? await observeAll(cluster, options, given)
     : { endpoints: given, members: [], hasQuorum: false, alarms: [] };
   const placement = await observePlacement(seen.members);
-  return { ...seen, ...placement, node, nowMs: Date.now(), backup, secondaryBackup };
+  const promotion = own?.promotion;
+  return { ...seen, ...placement, node, promotion, nowMs: Date.now(), backup, secondaryBackup };
 }
 
 async function observeAll(

@@ -17,9 +17,11 @@ import type { SelectedKit } from '../../kubernetes/index.ts';
 import { requirePlain, withDecompressed } from '../../recovery/offline/compressed-snapshot.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
+import { NO_BACKUP_TAKEN } from '../../status/archive-state.ts';
 import { accessOf, isStartedByHand, selectedKit } from './cluster.ts';
 import { kitStatus } from './kit-status.ts';
 import { printBackups } from './list.ts';
+import { whyPaused } from './paused.ts';
 import { settingsOf } from './settings.ts';
 import { openWatched } from './watched-destination.ts';
 
@@ -62,6 +64,8 @@ export async function runSchedule(given: string, flags: Flags, accepts = false):
   const kit = await selectedKit(flags);
   const access = await accessOf(flags, kit);
   const settings = await settingsOf(given, flags, kit, 'save');
+  const pause = await whyPaused(access, kit);
+  if (pause !== undefined) return note(`${NO_BACKUP_TAKEN}: ${pause}`);
   const status = statusOf(settings, flags, kit);
   try {
     const { backup } = await run({

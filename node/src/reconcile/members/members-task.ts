@@ -83,5 +83,5 @@ function assess(state: ClusterState, remedy: string): Outcome {
   if (obstacles.length > 0) return progressing(`${working}, but ${textOf(obstacles)}`);
   if (surplusMembers(members) > 0 || (set.status?.replicas ?? 0) > wanted)
     return progressing(waitingText('the surplus members have stopped', []));
-  return upToDate(wanted === 0 ? 'stopped' : working);
+  return upToDate(wanted === 0 ? 'stopped' : `${working}${state.isStandby ? ', standby' : ''}`);
 }

@@ -8,6 +8,7 @@ import {
   SPARE_ORDINAL,
   STATEFUL_SETS,
   awaitsRestore,
+  isStandby,
   newestGeneration,
   nextChange,
   parseRecord,
@@ -51,6 +52,8 @@ export interface Observed<Kit extends ObjectName = ObjectName> {
    */
   readonly epoch: string | undefined;
   readonly awaitsRestore: boolean;
+  /** The members follow another cluster, each on its own. */
+  readonly isStandby?: boolean;
 }
 
 export type ClusterState = Observed<KitFile>;
@@ -122,6 +125,7 @@ export async function observeCluster<Kit extends ObjectName>(
     change: nextChange({ set, members }),
     epoch: before === after ? before : undefined,
     awaitsRestore: record !== undefined && awaitsRestore(record),
+    isStandby: record !== undefined && isStandby(record),
   };
 }
 
@@ -129,7 +133,7 @@ export async function observeCluster<Kit extends ObjectName>(
 const epochOf = (record: ClusterRecord): string =>
   `${formatId(record.clusterId)}/${newestGeneration(record)}`;
 
-async function readRecord(api: Api, kit: ObjectName): Promise<ClusterRecord | undefined> {
+export async function readRecord(api: Api, kit: ObjectName): Promise<ClusterRecord | undefined> {
   const place = { namespace: kit.namespace, name: recordConfigMap(kit) };
   const found = await api.find(CONFIG_MAPS, place);
   try {

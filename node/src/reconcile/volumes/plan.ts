@@ -99,6 +99,7 @@ function begin(state: ClusterState): VolumeStep {
     if (pod?.metadata.labels?.[SPREAD_EXEMPT_LABEL] !== undefined)
       obstacles.push({ text: `${name} has the label ${SPREAD_EXEMPT_LABEL}` });
   if (obstacles.length > 0) return wait('the cluster is healthy', obstacles);
+  if (state.isStandby === true) return beginOnStandby(slot, state);
   const databaseBytes = Math.max(...viewsOf(members).map((view) => view.databaseBytes));
   const { size } = kit.storage;
   if ((parseQuantity(size) ?? 0) >= databaseBytes + LOG_BYTES)
@@ -108,6 +109,19 @@ function begin(state: ClusterState): VolumeStep {
     message:
       `cannot replace the volume of ${slot.name}: storage.size is ${size}, which is too small for the database (${sizeText(databaseBytes)}) ` +
       `and its log (${sizeText(LOG_BYTES)}). Raise storage.size, or compact and defragment the database first`,
+  };
+}
+
+/**
+ * No temporary member can join a standby, and a member needs none to read the archive again. If a
+ * promotion begins meanwhile, the other members must be a quorum.
+ */
+function beginOnStandby(slot: Slot, state: ClusterState): VolumeStep {
+  if (state.members.length >= 3)
+    return protectOldData(slot, state) ?? { kind: 'delete-claim', slot };
+  return {
+    kind: 'fail',
+    message: `cannot replace the volume of ${slot.name}: a standby needs at least 3 members for that. Raise members, or revert the storage settings`,
   };
 }
 

@@ -1,0 +1,50 @@
+// Whether a cluster on Kubernetes is a standby, and how `status` shows that.
+import {
+  promotionSummary,
+  standbySummary,
+  type StandbyProgress,
+  type StandbyState,
+} from '../base/index.ts';
+import { parseRecord, type ConfigMap } from '../kubernetes/index.ts';
+import type { Kubectl } from './kubectl.ts';
+import type { Line, StatusModel } from './status-model.ts';
+
+/** Undefined if the cluster has never used the `standby` settings, or its state is unreadable. */
+export async function readRole(
+  kubectl: Kubectl,
+  cluster: string,
+): Promise<StandbyState | undefined> {
+  const { stdout } = await kubectl.try(['get', 'configmap', `${cluster}-cluster`, '-o', 'json']);
+  try {
+    return parseRecord(JSON.parse(stdout) as ConfigMap, '').standby;
+  } catch {
+    return undefined; // the members report an invalid ConfigMap
+  }
+}
+
+const needsAttention = (one: StandbyProgress): boolean =>
+  one.source === '' || one.problem !== '' || one.isSourceSilent || one.isDestinationSilent;
+
+/** Empty for a primary that has never been promoted. */
+export function roleLines({ role, steppedDown, members }: StatusModel): Line[] {
+  if (role?.role === 'standby') return standbyLines(members);
+  const lines: Line[] = [];
+  if (steppedDown !== undefined) lines.push([`role        ${steppedDown}`, 'yellow']);
+  else if (role?.promotion !== undefined) lines.push(['role        primary']);
+  if (role?.promotion !== undefined)
+    lines.push([`promoted    ${promotionSummary(role.promotion)}`]);
+  return lines;
+}
+
+/** The member that lags most stands for the healthy ones. */
+function standbyLines(members: StatusModel['members']): Line[] {
+  const all = members.flatMap(({ name, standby }) => (standby ? [{ name, ...standby }] : []));
+  if (all.length === 0) return [['role        standby: no member reported its lag', 'red']];
+  const [slowest] = all.filter((one) => !needsAttention(one)).sort((a, b) => b.lagMs - a.lagMs);
+  return [
+    [`role        standby${slowest ? `: ${standbySummary(slowest)}` : ''}`],
+    ...all
+      .filter(needsAttention)
+      .map((one): Line => [`            ${one.name}: ${standbySummary(one)}`, 'red']),
+  ];
+}

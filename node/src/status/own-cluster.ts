@@ -1,0 +1,51 @@
+// What only the API server can tell `binnacle doctor` in a member's pod about a standby: its
+// members, which have no member list, and its last promotion.
+import type { Promotion } from '../base/index.ts';
+import {
+  CLIENT_PORT,
+  KubernetesApi,
+  RecordStore,
+  STATEFUL_SETS,
+  podHosts,
+} from '../kubernetes/index.ts';
+
+const API_TIMEOUT_MS = 3_000;
+const DOMAIN_FLAG = '--kubernetes-cluster-domain=';
+
+export interface OwnCluster {
+  /** The client address of each member, without a scheme. */
+  readonly addresses: readonly string[];
+  readonly promotion: Promotion | undefined;
+}
+
+/** Undefined outside a member's pod, or if the API server does not respond. */
+export async function observeOwnCluster(): Promise<OwnCluster | undefined> {
+  const { POD_NAMESPACE: namespace, POD_NAME: pod = '' } = process.env;
+  const name = /^(.+)-\d$/.exec(pod)?.[1];
+  if (namespace === undefined || name === undefined) return undefined;
+  try {
+    const api = KubernetesApi.fromPod(undefined, API_TIMEOUT_MS);
+    return await readOwnCluster(api, namespace, name).finally(() => api.close());
+  } catch {
+    return undefined;
+  }
+}
+
+async function readOwnCluster(
+  api: KubernetesApi,
+  namespace: string,
+  name: string,
+): Promise<OwnCluster> {
+  const [record, set] = await Promise.all([
+    new RecordStore(api, { namespace, statefulSet: name }).read(),
+    api.find(STATEFUL_SETS, { namespace, name }),
+  ]);
+  const args = set?.spec?.template?.spec?.containers?.[0]?.args ?? [];
+  const flag = args.find((one) => one.startsWith(DOMAIN_FLAG));
+  const clusterDomain = flag?.slice(DOMAIN_FLAG.length) ?? 'cluster.local';
+  const hosts = podHosts({ name, namespace, clusterDomain }, set?.spec?.replicas ?? 0);
+  return {
+    addresses: hosts.map((host) => `${host}:${CLIENT_PORT}`),
+    promotion: record?.standby?.promotion,
+  };
+}

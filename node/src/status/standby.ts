@@ -1,0 +1,70 @@
+// What `binnacle doctor` reports about a standby, whose members have no quorum and no status.
+import { promotionSummary, type StandbyProgress } from '../base/index.ts';
+import { certificateFindings } from './certificates.ts';
+import { clockFindings } from './clocks.ts';
+import type { Finding } from './finding.ts';
+import { handshakeFindings } from './handshakes.ts';
+import { stateFindings } from './member-states.ts';
+import { nameOf } from './names.ts';
+import type { EndpointObservation, Observation } from './observation.ts';
+import { responds } from './rejections.ts';
+
+type Endpoints = Pick<Observation, 'endpoints'>;
+
+const reports = ({ report }: EndpointObservation, ...codes: string[]): boolean =>
+  report?.states.some(({ code }) => codes.includes(code)) ?? false;
+
+/** False as soon as one member serves, as during a promotion. */
+export const isFollowing = ({ endpoints }: Endpoints): boolean =>
+  endpoints.some((one) => reports(one, 'standby', 'standby-stalled')) &&
+  endpoints.every(({ status }) => status === undefined);
+
+export const hasSteppedDown = ({ endpoints }: Endpoints): boolean =>
+  endpoints.some((one) => reports(one, 'stepped-down'));
+
+export function standbyFindings(seen: Observation): Finding[] {
+  const down = seen.endpoints.filter((one) => !responds(one) && one.handshakeError === undefined);
+  return [
+    ...stateFindings(seen),
+    ...down.map(({ endpoint, error = 'no response' }): Finding => ({
+      severity: 'warning',
+      what: `${endpoint}, a member of the standby, is unreachable: ${error}`,
+      advice: 'check that it is running; a promotion needs a majority of the members',
+    })),
+    ...handshakeFindings(seen),
+    ...certificateFindings(seen),
+    ...clockFindings(seen),
+  ];
+}
+
+export interface StandbyNote extends Finding {
+  readonly member: {
+    readonly name: string;
+    readonly endpoint: string;
+    readonly role: 'standby';
+    readonly revision: number;
+    readonly standby: StandbyProgress;
+  };
+}
+
+/** Like `memberNotes`, for the JSON output. */
+export function standbyNotes({ endpoints, members }: Observation): StandbyNote[] {
+  return endpoints.flatMap((one) => {
+    const standby = one.report?.standby;
+    if (standby === undefined) return [];
+    const name = nameOf(one, members);
+    const { revision } = standby;
+    return {
+      severity: 'note',
+      what: `${name} is reachable: standby, revision ${revision}`,
+      advice: 'no action needed',
+      member: { name, endpoint: one.endpoint, role: 'standby', revision, standby },
+    };
+  });
+}
+
+export function promotionNotes({ promotion }: Observation): Finding[] {
+  if (promotion === undefined) return [];
+  const what = `Last promotion: ${promotionSummary(promotion)}`;
+  return [{ severity: 'note', what, advice: 'no action needed' }];
+}
