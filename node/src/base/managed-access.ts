@@ -10,10 +10,11 @@ export const MANAGED_ROLE = 'binnacle-managed';
  *   version 0.3
  * - `credential`: `GENERATION/USER`, an entry of the ledger of users
  * - `password`: a restore has cleared this user's generated password
+ * - `promotion`: the configuration has agreed with the users that this promotion inherited
  * - `serial`: counts the changes of access that the store has received
  */
 export type ManagedKind =
-  'user' | 'role' | 'limit' | 'limits' | 'credential' | 'password' | 'serial';
+  'user' | 'role' | 'limit' | 'limits' | 'credential' | 'password' | 'promotion' | 'serial';
 
 export const managedKey = (kind: ManagedKind, name: string): string =>
   `_binnacle/managed/${kind}/${name}`;

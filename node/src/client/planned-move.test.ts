@@ -33,9 +33,9 @@ describe('a session that is renewed by another cluster', () => {
     });
     return client.session();
   }
-  const reportPromotion = (promotion: object, clusterId = 0xbn) =>
+  const reportPromotion = (promotion: object, clusterId = 'b') =>
     promoted.on(ArchiveService.origin, () => {
-      return { header: headerOf(clusterId), promotion: JSON.stringify(promotion) };
+      return { promotion: JSON.stringify({ ...promotion, clusterId }) };
     });
 
   test('continues after a planned move', async () => {
@@ -49,7 +49,7 @@ describe('a session that is renewed by another cluster', () => {
   test.each([
     ['a forced promotion', () => reportPromotion({ kind: 'forced', sourceId: 'a' })],
     ['a move from a third cluster', () => reportPromotion({ kind: 'planned', sourceId: 'c' })],
-    ['a report of a third cluster', () => reportPromotion({ kind: 'planned', sourceId: 'a' }, 12n)],
+    ['a move and a restore', () => reportPromotion({ kind: 'planned', sourceId: 'a' }, 'c')],
     ['a restore', () => promoted.on(ArchiveService.origin, () => ({ header: headerOf(0xbn) }))],
     ['a restore of etcd, which has no such call', () => {}],
   ])('ends after %s', async (_, arrange) => {

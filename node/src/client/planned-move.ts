@@ -22,9 +22,11 @@ export async function hasMovedTo(
   try {
     // The former primary may still respond at the other endpoints.
     const call = { ...options, ...(endpoint && { endpoint }), retry: 'repeatable' } as const;
-    const { header, promotion } = await calls.unary(ArchiveService.origin, {}, call);
-    const { kind, sourceId } = JSON.parse(promotion) as Record<string, unknown>; // only compared
-    return header?.clusterId === clusterId && kind === 'planned' && sourceId === formatId(formerId);
+    const { promotion } = await calls.unary(ArchiveService.origin, {}, call);
+    const mark = JSON.parse(promotion) as Record<string, unknown>; // only compared
+    // A later restore keeps the mark, but not the cluster ID in it.
+    const isOwn = mark['clusterId'] === formatId(clusterId);
+    return isOwn && mark['kind'] === 'planned' && mark['sourceId'] === formatId(formerId);
   } catch {
     return false;
   }

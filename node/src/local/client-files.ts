@@ -28,7 +28,7 @@ export async function writeClientFiles(wanted: ClientFiles): Promise<void> {
   const files = secretEntries({ ...client.secret, mountPath: directory }, account, {
     endpoints: access.endpoints.join(','),
     ca,
-    ...(ca !== undefined && (await certificateOf(wanted, ca))),
+    ...(ca !== undefined && (await certificateOf(wanted))),
     logsIn: ca === undefined,
   });
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -50,14 +50,15 @@ export function removeOthers(directory: string, kept: readonly string[]): void {
     if (!kept.includes(name)) fs.rmSync(join(directory, name), { recursive: true });
 }
 
-async function certificateOf(files: ClientFiles, ca: string): Promise<Pair> {
+async function certificateOf(files: ClientFiles): Promise<Pair> {
   const { paths, client, account, config } = files;
   const lifetimeDays = config.tls.certificateLifetimeDays;
   const { keys } = client.secret;
   const read = (name: string) => readIfThere(join(paths.clientDir(client.name), name)) ?? '';
   const found = { certificate: read(keys.certificate), key: read(keys.key) };
   const key = fs.readFileSync(paths.caKeyFile, 'utf8');
-  const authority = await readAuthority({ certificate: ca, key });
+  const certificate = fs.readFileSync(paths.caFile, 'utf8');
+  const authority = await readAuthority({ certificate, key });
   const usages = ['client'] as const;
   const wanted = { commonName: account.user, subjectNames: [], usages, lifetimeDays };
   const now = new Date();

@@ -12,6 +12,7 @@ import {
 } from '../kubernetes/index.ts';
 import {
   AccountKeeper,
+  SteppedDown,
   accountOf,
   assignUsers,
   passwordOf,
@@ -46,6 +47,7 @@ export class LocalClients {
   private nextMs = 0;
   private shown = '';
   private isStopped = false;
+  private isStandby = false;
 
   /** @param onLogin called when the login for the cluster's own tools has changed */
   constructor(paths: Paths, notices: Notices, onLogin: () => void) {
@@ -55,8 +57,10 @@ export class LocalClients {
   }
 
   /** Starts a pass if the configuration has changed or one is due. Never rejects. */
-  poll(config: ClusterConfig, cluster: ClusterState): Promise<void> {
+  poll(config: ClusterConfig, cluster: ClusterState, isStandby = false): Promise<void> {
     if (this.running !== undefined) return this.running;
+    if (isStandby !== this.isStandby) this.refresh();
+    this.isStandby = isStandby;
     if (config === this.config && Date.now() < this.nextMs) return Promise.resolve();
     if (config !== this.config) for (const text of clientWarnings(config)) this.notices.warn(text);
     this.config = config;
@@ -100,11 +104,13 @@ export class LocalClients {
     if (!isInUse || this.isStopped) return [];
     const state = { ...stored, ledger: assignUsers(stored.ledger, { clients }).ledger };
     this.save(state);
+    if (this.isStandby) return this.awaitPromotion(config, cluster, clients, state);
     try {
       const result = await this.provide(config, cluster, clients, state);
       this.save(withReport({ ...state, ...result.state }, clients, result.problems, Date.now()));
       return result.problems.map(problemText);
     } catch (error) {
+      if (error instanceof SteppedDown) return this.awaitPromotion(config, cluster, clients, state);
       if (!this.isStopped)
         this.save(withReport(state, clients, [{ message: explain(error) }], Date.now()));
       throw error;
@@ -129,6 +135,7 @@ export class LocalClients {
       state,
       clients,
       seed,
+      seedPlace: '.binnacle/clients.seed',
       admin: login.user,
       rootPassword: login.user === ROOT ? login.password : generated,
       checkAdmin: (isOwnRoot) => {
@@ -140,15 +147,40 @@ export class LocalClients {
         else notices.done(`clients: ${changes.join('; ')}`);
       },
     });
-    const users = new Map(Object.entries(result.state.users));
+    await this.writeFiles(config, cluster, clients, new Map(Object.entries(result.state.users)));
+    return result;
+  }
+
+  /** The other cluster manages the users. The credentials that were issued here are still renewed. */
+  private async awaitPromotion(
+    config: ClusterConfig,
+    cluster: ClusterState,
+    clients: readonly KitClient[],
+    state: ClientState,
+  ): Promise<string[]> {
+    const issued = [...assignUsers(state.ledger, { clients }).users]
+      .filter(([{ name }, user]) => state.users[name] === user)
+      .map(([{ name }, user]) => [name, user] as const);
+    await this.writeFiles(config, cluster, clients, new Map(issued));
+    this.save(withReport(state, [], [], Date.now()));
+    return [];
+  }
+
+  /** @param users by client */
+  private async writeFiles(
+    config: ClusterConfig,
+    cluster: ClusterState,
+    clients: readonly KitClient[],
+    users: ReadonlyMap<string, string>,
+  ): Promise<void> {
+    const { paths } = this;
     for (const client of clients) {
       const user = users.get(client.name);
       if (user === undefined) continue;
-      const account = accountOf(client, user, seed);
-      await writeClientFiles({ client, account, paths, access, config });
+      const account = accountOf(client, user, ensurePasswords(paths, cluster));
+      await writeClientFiles({ client, account, paths, access: accessTo(paths, cluster), config });
     }
     removeOthers(paths.clients, [...users.keys()]);
-    return result;
   }
 
   private save(state: ClientState): void {

@@ -12,6 +12,7 @@ import {
 import { CLIENT } from './pki.ts';
 import type { Paths } from './paths.ts';
 import type { ClusterState, MemberState } from './state.ts';
+import { combinedCaFile, trustedCaFile } from './trust-bundle.ts';
 import type { ClientOptions } from '../client/index.ts';
 
 export function clientUrl(state: ClusterState, member: MemberState): string {
@@ -42,7 +43,7 @@ export function accessTo(paths: Paths, state: ClusterState): ClientConnection {
   const login = isSecure ? undefined : readLogin(paths.root);
   return {
     endpoints: state.members.map((member) => clientUrl(state, member)),
-    caFile: isSecure ? paths.caFile : undefined,
+    caFile: isSecure ? trustedCaFile(paths) : undefined,
     certFile: isSecure ? paths.certFile(CLIENT) : undefined,
     keyFile: isSecure ? paths.keyFile(CLIENT) : undefined,
     ...(login && { login }),
@@ -106,6 +107,10 @@ export function settingFlags(paths: Paths, config: ClusterConfig, name: string):
     '--auto-compaction-retention',
     compaction.retention,
     `--data-check=${config.storage.dataCheck}`,
+    // Replaces the value in tlsFlags. Peers still trust only the cluster's own CA.
+    ...(config.local.trustBundle !== '' && config.tls.mode === 'mutual'
+      ? ['--trusted-ca-file', combinedCaFile(paths)]
+      : []),
     ...auditFlags({ ...config.audit, path: auditLogOf(config, name) }, paths.auditPolicy),
     ...config.extraFlags.map((flag) =>
       flag.replace(/(?<=[=,])~\/[^,]*/g, (path) => paths.resolve(path)),

@@ -21,6 +21,7 @@ import type { Paths } from './paths.ts';
 import { Problem } from '../terminal/problem.ts';
 import { hasCa, readableCertificates } from '../reconcile/certificates.ts';
 import { digestOf, readRotations, writeRotations } from './rotation-file.ts';
+import { refreshTrust } from './trust-bundle.ts';
 
 /** With authentication enabled, the common name is the user name. */
 const CLIENT_NAME = 'root';
@@ -63,6 +64,8 @@ export async function ensureCertificates(options: PkiOptions): Promise<string[]>
   const authority = await (rotations.underWay
     ? readAuthority(rotations.underWay.ca)
     : ensureAuthority(options, report));
+  // Before the certificates, because a member's new certificate proves which CAs it has loaded.
+  refreshTrust(paths, options.config);
   const links = readableCertificates(rotations.links).filter((link) => link.validToDate > now);
   for (const wanted of wantedFiles(options)) {
     const found = readPair(paths, wanted.file);

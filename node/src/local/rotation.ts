@@ -12,6 +12,7 @@ import { CLIENT } from './pki.ts';
 import { issueCertificates } from './prepare.ts';
 import { digestOf, readRotations, writeRotations, type Rotations } from './rotation-file.ts';
 import type { ClusterState } from './state.ts';
+import { isPassingOn, trustProblem, trustedCaFile } from './trust-bundle.ts';
 
 const HANDSHAKE_TIMEOUT_MS = 3000;
 
@@ -38,7 +39,7 @@ export async function rotateOnce(host: RotationHost): Promise<string | undefined
   const awaited = before.outdated.length > 0 ? await awaitedBy(host, before) : [];
   if (awaited.length > 0) return `${titleOf(before)}; waiting for ${awaited.join(', ')}`;
   const after = await nextOf(host, before);
-  if (after === undefined) return undefined;
+  if (after === undefined) return trustProblem(paths, config);
   writeRotations(paths, after);
   if (after.outdated.length > 0) notices.info(titleOf(after));
   else if (after.underWay === undefined) {
@@ -78,7 +79,10 @@ async function nextOf(host: RotationHost, before: Rotations): Promise<Rotations 
 }
 
 /** The members and declared clients that do not have the current certificates yet. */
-async function awaitedBy({ paths, config, state }: RotationHost, { outdated }: Rotations) {
+async function awaitedBy(
+  { paths, config, state }: RotationHost,
+  { outdated, underWay }: Rotations,
+) {
   const members = await Promise.all(
     state.members.map(async ({ name, clientPort, peerPort }) => {
       const ports = [clientPort, peerPort].map((port) => presents(paths, name, state.host, port));
@@ -86,9 +90,10 @@ async function awaitedBy({ paths, config, state }: RotationHost, { outdated }: R
     }),
   );
   const clients = clientCertificates(paths, config).filter(
-    ({ ca, digest }) => ca !== read(paths.caFile) || outdated.includes(digest),
+    ({ ca, digest }) => ca !== read(trustedCaFile(paths)) || outdated.includes(digest),
   );
-  return [...members.flat(), ...clients.map(({ name }) => `client ${name}`)];
+  const other = underWay && isPassingOn(paths, config) ? ['the cluster of local.trustBundle'] : [];
+  return [...members.flat(), ...other, ...clients.map(({ name }) => `client ${name}`)];
 }
 
 async function presents(paths: Paths, name: string, host: string, port: number): Promise<boolean> {

@@ -9,6 +9,7 @@
 export { AccountKeeper } from './clients/keeper.ts';
 export { accountOf, assignUsers, passwordOf, problemText, withReport } from './clients/accounts.ts';
 export type { Account } from './clients/accounts.ts';
+export { SteppedDown } from './clients/inheritance.ts';
 export { secretEntries } from './clients/secret-contents.ts';
 export { firstDeploymentProblem } from './issuers/first-deployment.ts';
 export { reconcile } from './reconcile.ts';

@@ -7,8 +7,10 @@ import {
   CLIENT_STATE_FILE,
   CONFIG_MAPS,
   isKubernetesError,
+  isStandby,
   mergeLedgers,
   parseClientState,
+  parseRecord,
   writeClientState,
   type ClientState,
   type ConfigMap,
@@ -22,8 +24,9 @@ import { graceMs } from '../client-grace.ts';
 import type { TaskDeps, TaskOptions } from '../task.ts';
 import { accountOf, assignUsers, passwordOf, withReport, type Problem } from './accounts.ts';
 import { declarationOf } from './cert-manager.ts';
+import { SteppedDown } from './inheritance.ts';
 import { AccountKeeper, type KeeperPass } from './keeper.ts';
-import { ensureLogin, ensureSeed, loginSecret, type StoredLogin } from './passwords.ts';
+import { ensureLogin, ensureSeed, loginSecret, seedSecret, type StoredLogin } from './passwords.ts';
 import { endpointOf, usesPasswords } from './secret-contents.ts';
 import { writeSecrets, type SecretsResult } from './secrets.ts';
 import { ROOT } from './store.ts';
@@ -43,6 +46,13 @@ export class NotYet extends Error {
   constructor(until: string, isOpenEnded = false) {
     super(`waiting until ${until}`);
     this.isOpenEnded = isOpenEnded;
+  }
+}
+
+/** The other cluster manages the users meanwhile, so no client has a problem. */
+class NotPrimary extends NotYet {
+  constructor(detail: string) {
+    super(`this cluster is promoted${detail}`, true);
   }
 }
 
@@ -73,14 +83,12 @@ export class ClientJob {
   async sync(): Promise<Problem[]> {
     const { kit, ...stored } = await this.read();
     if (kit.clients === undefined && stored.state.ledger.size === 0) return [];
-    const record = (problems: readonly Problem[]) =>
-      this.update((state) =>
-        withReport(state, kit.clients ?? [], problems, this.world.now().getTime()),
-      );
+    const record = (problems: readonly Problem[], clients = kit.clients ?? []) =>
+      this.update((state) => withReport(state, clients, problems, this.world.now().getTime()));
     const ofStore = await this.syncStore(kit, stored).catch(async (error: unknown) => {
       // Certificates are renewed even while the store is down.
       await this.syncSecrets();
-      await record([{ message: messageOf(error) }]);
+      await record([{ message: messageOf(error) }], error instanceof NotPrimary ? [] : undefined);
       throw error;
     });
     const problems = [...ofStore, ...(await this.syncSecrets())];
@@ -193,6 +201,7 @@ export class ClientJob {
         ...declaration,
         state: { ...state, ledger },
         seed,
+        seedPlace: `Secret ${seedSecret(kit)}`,
         admin: byPassword ? (login?.user ?? ROOT) : commonNameOf(leaves.client),
         rootPassword: login?.user === ROOT ? login.password : passwordOf(seed, ROOT),
         checkAdmin: (isOwnRoot) => {
@@ -202,6 +211,7 @@ export class ClientJob {
         report: this.report,
       })
       .catch((error: unknown) => {
+        if (error instanceof SteppedDown) throw new NotPrimary(`: ${error.message}`);
         if (!isEtcdError(error, 'AuthFailed') && !isEtcdError(error, 'UserEmpty')) throw error;
         throw new Error(`cannot log in: ${error.message}. ${loginAdvice(kit)}`, { cause: error });
       });
@@ -213,6 +223,7 @@ export class ClientJob {
     const place = { namespace: kit.namespace, name: recordConfigMap(kit) };
     const record = await this.world.api.find(CONFIG_MAPS, place);
     if (record === undefined) throw new NotYet('the cluster has started');
+    if (showsStandby(record)) throw new NotPrimary('');
     if (isPlaceholder(record)) throw new NotYet('a backup is restored', true);
   }
 
@@ -252,6 +263,14 @@ export class ClientJob {
     const reason = isDrift ? 'ClientDriftCorrected' : 'ClientsUpdated';
     await this.world.emitEvent({ reason, message: changes.join('; ') });
   };
+}
+
+function showsStandby(record: ConfigMap): boolean {
+  try {
+    return isStandby(parseRecord(record, ''));
+  } catch {
+    return false;
+  }
 }
 
 const loginAdvice = (kit: KitFile): string =>

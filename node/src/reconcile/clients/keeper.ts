@@ -10,6 +10,7 @@ import {
   type Declaration,
   type Problem,
 } from './accounts.ts';
+import { passwordProblem, promotionOf, undeclaredProblem, undeclaredUsers } from './inheritance.ts';
 import { Ownership } from './ownership.ts';
 import { LIMITS_PREFIX } from './store.ts';
 import { syncAccounts, type SyncOptions } from './sync-accounts.ts';
@@ -20,6 +21,8 @@ export interface KeeperPass
   readonly connection: ClientOptions;
   readonly state: ClientState;
   readonly seed: string;
+  /** Where the seed is stored, for messages. */
+  readonly seedPlace: string;
   /** Called once if anything was changed, even if the pass then failed. */
   readonly report: (changes: readonly string[], isDrift: boolean) => Promise<void> | void;
 }
@@ -39,16 +42,17 @@ export class AccountKeeper {
 
   private last: KeeperPass | undefined;
 
-  /** @throws EtcdError, StatusError; Error if authentication cannot be enabled */
+  /** @throws EtcdError, StatusError, SteppedDown; Error if authentication cannot be enabled */
   async sync(pass: KeeperPass): Promise<KeeperResult> {
     const client = this.connect(pass.connection);
     this.last = pass;
     const changes: string[] = [];
     let result: KeeperResult | undefined;
     try {
+      const promotion = await promotionOf(client);
       const version = await versionOf(client, pass);
       if (version === this.verified?.version) return this.verified.result;
-      result = await syncStore(client, pass, (change) => changes.push(change));
+      result = await syncStore(client, pass, promotion, (change) => changes.push(change));
       this.verified = changes.length === 0 ? { version, result } : undefined;
       return result;
     } catch (error) {
@@ -63,7 +67,14 @@ export class AccountKeeper {
   /** Whether the store may differ from what the last pass has verified. Never rejects. */
   async hasDrifted(): Promise<boolean> {
     if (this.open === undefined || this.last === undefined) return false;
-    const version = await versionOf(this.open.client, this.last).catch(() => '');
+    const {
+      open: { client },
+      last,
+    } = this;
+    // A cluster that has stepped down would keep the reads waiting.
+    const version = await promotionOf(client)
+      .then(() => versionOf(client, last))
+      .catch(() => '');
     return version !== this.verified?.version;
   }
 
@@ -85,12 +96,17 @@ export class AccountKeeper {
 async function syncStore(
   client: Client,
   pass: KeeperPass,
+  promotion: string | undefined,
   onChange: SyncOptions['onChange'],
 ): Promise<KeeperResult> {
   const owned = await Ownership.read(client);
   // Either copy of the ledger may have been lost or rolled back, so both are combined.
+  const merged = mergeLedgers(pass.state.ledger, owned.ledger);
+  const isInherited = promotion !== undefined && !owned.has('promotion', promotion);
+  const kept = isInherited ? await undeclaredUsers(client, owned, merged, pass.clients) : [];
+  const differences = kept.map(undeclaredProblem);
   const { ledger, users, problems } = assignUsers(
-    mergeLedgers(pass.state.ledger, owned.ledger),
+    new Map([...merged].filter(([user]) => !kept.includes(user))),
     pass,
   );
   const accounts = [...users].map(([declared, user]) => accountOf(declared, user, pass.seed));
@@ -101,6 +117,11 @@ async function syncStore(
     accounts,
     ledger,
     onChange,
+    kept,
+    mayResetPassword: (account) => {
+      if (isInherited) differences.push(passwordProblem(account, pass.seedPlace));
+      return !isInherited;
+    },
     hasClients: pass.clients.length > 0,
     isOutdated: owned.serial < pass.state.serial,
     onApplied: (applied) => {
@@ -109,6 +130,7 @@ async function syncStore(
     },
     canLogIn: (account) => canLogIn(pass.connection, account),
   });
+  if (isInherited && differences.length === 0) await owned.setPromotion(promotion);
   const working = accounts.filter((account) => !failed.has(account.client));
   return {
     state: {
@@ -117,7 +139,11 @@ async function syncStore(
       serial: owned.serial,
       users: Object.fromEntries(working.map((account) => [account.client, account.user])),
     },
-    problems: [...problems, ...[...failed].map(([name, message]) => ({ client: name, message }))],
+    problems: [
+      ...problems,
+      ...differences,
+      ...[...failed].map(([name, message]) => ({ client: name, message })),
+    ],
   };
 }
 

@@ -73,6 +73,12 @@ export class Ownership {
     for (const name of earlier) await this.release('serial', name);
   }
 
+  async setPromotion(id: string): Promise<void> {
+    const earlier = this.names('promotion');
+    await this.claim('promotion', id);
+    for (const name of earlier) await this.release('promotion', name);
+  }
+
   has(kind: ManagedKind, name: string): boolean {
     return this.keys.has(managedKey(kind, name));
   }

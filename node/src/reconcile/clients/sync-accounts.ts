@@ -38,6 +38,10 @@ export interface SyncOptions {
   readonly checkAdmin?: (isOwnRoot: boolean) => void;
   /** Whether an account's password works. */
   readonly canLogIn?: ((account: Account) => Promise<boolean>) | undefined;
+  /** Users that keep their access although no account has them. */
+  readonly kept?: readonly string[];
+  /** Called for a password that does not work. It returns false to prevent the reset. */
+  readonly mayResetPassword?: (account: Account) => boolean;
   /** Called before each change. It can throw to stop the run. */
   readonly beforeChange?: () => Promise<void>;
   /** Called once only these accounts have access, before their passwords are tried. */
@@ -82,16 +86,21 @@ class AccountSync {
     await this.options.beforeChange?.();
     for (const [user, generation] of this.options.ledger)
       await this.owned.claim('credential', `${generation}/${user}`);
-    const known = this.owned.names('user').filter((user) => user !== ROOT);
+    const { kept = [] } = this.options;
+    const known = this.owned.names('user').filter((user) => user !== ROOT && !kept.includes(user));
     const wanted = new Map(this.options.accounts.map((account) => [account.user, account]));
     for (const user of known) await this.restrictUser(user, wanted.get(user));
     const roles = new Map(accounts.flatMap((account) => [...account.roles]));
-    for (const role of this.owned.names('role')) await this.syncRole(role, roles.get(role));
+    const keptRoles: string[] = [];
+    for (const user of kept) keptRoles.push(...(await this.client.auth.rolesOf(user)));
+    for (const role of this.owned.names('role'))
+      if (roles.has(role) || !keptRoles.includes(role)) await this.syncRole(role, roles.get(role));
     for (const account of accounts) await this.provide(account);
     // Without authentication, a removed client would have access to everything.
     if (this.options.hasClients || this.options.isOutdated || known.length > 0) await this.enable();
     for (const user of known) if (!wanted.has(user)) await this.owned.release('user', user);
-    await this.removeLimits();
+    // A prefix's limit does not say which client it belongs to.
+    if (kept.length === 0) await this.removeLimits();
     await this.options.onApplied?.(accounts);
     if (this.options.hasClients && this.owned.has('password', ROOT)) {
       if (this.users.has(ROOT))
@@ -221,6 +230,7 @@ class AccountSync {
     const { user, password } = account;
     const { canLogIn } = this.options;
     if (canLogIn === undefined || (await canLogIn(account))) return;
+    if (this.options.mayResetPassword?.(account) === false) return;
     await this.change(`reset the password of user ${user}`, async () => {
       await auth.changePassword(user, password);
       if (await canLogIn(account)) return;
