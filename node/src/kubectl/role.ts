@@ -7,7 +7,7 @@ import {
 } from '../base/index.ts';
 import { parseRecord, type ConfigMap } from '../kubernetes/index.ts';
 import type { Kubectl } from './kubectl.ts';
-import type { Line, StatusModel } from './status-model.ts';
+import type { Line, MemberRow, StatusModel } from './status-model.ts';
 
 /** Undefined if the cluster has never used the `standby` settings, or its state is unreadable. */
 export async function readRole(
@@ -25,8 +25,12 @@ export async function readRole(
 const needsAttention = (one: StandbyProgress): boolean =>
   one.source === '' || one.problem !== '' || one.isSourceSilent || one.isDestinationSilent;
 
+interface Roles extends Pick<StatusModel, 'role' | 'steppedDown'> {
+  readonly members: readonly Pick<MemberRow, 'name' | 'standby'>[];
+}
+
 /** Empty for a primary that has never been promoted. */
-export function roleLines({ role, steppedDown, members }: StatusModel): Line[] {
+export function roleLines({ role, steppedDown, members }: Roles): Line[] {
   if (role?.role === 'standby') return standbyLines(members);
   const lines: Line[] = [];
   if (steppedDown !== undefined) lines.push([`role        ${steppedDown}`, 'yellow']);
@@ -37,7 +41,7 @@ export function roleLines({ role, steppedDown, members }: StatusModel): Line[] {
 }
 
 /** The member that lags most stands for the healthy ones. */
-function standbyLines(members: StatusModel['members']): Line[] {
+function standbyLines(members: Roles['members']): Line[] {
   const all = members.flatMap(({ name, standby }) => (standby ? [{ name, ...standby }] : []));
   if (all.length === 0) return [['role        standby: no member reported its lag', 'red']];
   const [slowest] = all.filter((one) => !needsAttention(one)).sort((a, b) => b.lagMs - a.lagMs);

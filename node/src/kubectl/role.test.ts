@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import type { StandbyProgress } from '../base/index.ts';
+import { roleLines } from './role.ts';
+import type { MemberRow } from './status-model.ts';
+
+const role = { role: 'standby', epoch: 0, usedRequests: [], candidates: {} } as const;
+
+const member = (name: string, changes: Partial<StandbyProgress>) => ({
+  name,
+  standby: {
+    source: 'east/db',
+    revision: 7,
+    completeUntilMs: 0,
+    lagMs: 0,
+    isSourceSilent: false,
+    isDestinationSilent: false,
+    steppedDownFor: '',
+    problem: '',
+    ...changes,
+  },
+});
+
+const linesOf = (...members: Pick<MemberRow, 'name' | 'standby'>[]) => roleLines({ role, members });
+
+test('a standby shows its highest lag, and each member that is not current', () => {
+  const silent = member('db-2', { isDestinationSilent: true });
+  expect(linesOf(member('db-0', {}), member('db-1', { lagMs: 2_500 }), silent)).toEqual([
+    [expect.stringMatching(/^role +standby: following east\/db, revision 7, lag 2.5 s/)],
+    [expect.stringMatching(/db-2: .*lag unknown.*does not respond/), 'red'],
+  ]);
+});
+
+test('a standby whose members are down claims no lag', () => {
+  expect(linesOf({ name: 'db-0' })).toEqual([[expect.stringContaining('no member'), 'red']]);
+});
+
+test('a cluster that uses no standby has no line', () => {
+  expect(roleLines({ members: [] })).toEqual([]);
+});
