@@ -3,10 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Registry } from 'prom-client';
-import { SILENT_LOGGER } from '../src/base/index.ts';
+import { NO_PROGRESS, SILENT_LOGGER } from '../src/base/index.ts';
 import { registerMembershipMetrics } from '../src/pod/metrics.ts';
 import { registerReconcilerMetrics } from '../src/pod/reconciler-metrics.ts';
 import { registerOutdatedClientMetrics } from '../src/server/metrics/certificate-metrics.ts';
+import { registerStandbyMetrics } from '../src/server/states/standby-port.ts';
 import { spaceCounters } from '../src/server/space/metrics.ts';
 import { buildConfig, startMember, type ServerConfig } from '../src/server/index.ts';
 import { registerUsageMetrics } from '../src/policy/usage/metrics.ts';
@@ -40,6 +41,7 @@ async function describeMember(
     registerOutdatedClientMetrics(others, () => []);
     registerMembershipMetrics(others, running.member, '', () => undefined);
     registerReconcilerMetrics(others, () => undefined);
+    registerStandbyMetrics(others, () => NO_PROGRESS);
     spaceCounters(others);
     return [running.metrics.registry, others].flatMap(
       // Registered metrics have `labelNames`, although prom-client's types omit it.

@@ -61,6 +61,11 @@ const SECTIONS: readonly Section[] = [
     names: /^binnacle_archive_/,
     note: 'Exported while archiving is enabled.',
   },
+  {
+    title: 'Standby',
+    names: /^binnacle_(standby_|stepped_down$)/,
+    note: 'The members of a [standby](../tasks/standby.md) export only `binnacle_standby_*`, and the certificate and reconciler metrics.',
+  },
   { title: 'Page checksums', names: /^binnacle_database_(damaged|checksum|last_scrub)/ },
   { title: 'Data check', names: /^binnacle_data_check_/, note: 'Requires `--data-check`.' },
   { title: 'Certificates', names: /^binnacle_certificate_/, note: 'Exported if TLS is enabled.' },

@@ -20,6 +20,7 @@ import { Alarms } from './alarms.ts';
 import { Applier, type Applied } from './applier.ts';
 import { Membership } from './membership.ts';
 import { Quota } from './quota.ts';
+import { StepDownState } from './step-down.ts';
 import { executeRange } from './range.ts';
 
 const KEYS = 10_000;
@@ -47,6 +48,7 @@ async function filled(): Promise<Filled> {
   const applier = new Applier({
     store,
     leases: leaseStoreOf(leaseTable, store),
+    stepDown: new StepDownState(backend.bucket('meta')),
     alarms: new Alarms(backend),
     auth: new AuthStore(backend, new SimpleTokens(clock, 300), logger),
     membership,

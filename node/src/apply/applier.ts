@@ -3,6 +3,7 @@
 import { ANONYMOUS, type AuthStore, type Identity } from '../auth/index.ts';
 import {
   EtcdError,
+  GrpcStatus,
   StatusError,
   assert,
   runToCompletion,
@@ -12,6 +13,7 @@ import {
   type LeaseId,
   type Steps,
 } from '../base/index.ts';
+import { NOT_CONNECTED } from '../base/resend.ts';
 import type { LeaseStore } from '../lease/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import {
@@ -42,6 +44,7 @@ import { growthBytes, type Quota } from './quota.ts';
 import { executeRange } from './range.ts';
 import type { Store } from './store-view.ts';
 import { executeDeleteRange, executePut, executeTxn } from './txn.ts';
+import type { StepDownState } from './step-down.ts';
 
 export type AppliedResponse =
   | RangeResponse
@@ -85,6 +88,7 @@ export interface ApplierDeps {
   readonly store: Store;
   readonly leases: LeaseStore;
   readonly alarms: Alarms;
+  readonly stepDown: StepDownState;
   readonly auth: AuthStore;
   readonly membership: Membership;
   readonly quota: Quota;
@@ -153,7 +157,9 @@ export class Applier {
    * @throws EtcdError if an alarm or a missing permission for its keys forbids it
    */
   private admit(request: InternalRaftRequest): boolean {
-    const { alarms, auth, leases, quota } = this.deps;
+    const { alarms, auth, leases, quota, stepDown } = this.deps;
+    // The request has no effect, so the client may send it to the successor.
+    if (stepDown.forbids(request)) throw new StatusError(GrpcStatus.Unavailable, NOT_CONNECTED);
     if (alarms.has(AlarmType.CORRUPT) && DATA_REQUESTS.some((kind) => request[kind] !== undefined))
       throw new EtcdError('Corrupt');
     if (alarms.has(AlarmType.NOSPACE) && growthBytes(request) > 0) throw new EtcdError('NoSpace');
@@ -204,8 +210,9 @@ export class Applier {
       }
       return { response: LeaseCheckpointResponse.create() };
     }
-    if (request.alarm !== undefined) return { response: this.alarm(request.alarm) };
-    return this.applyToCluster(request, caller);
+    if (request.alarm === undefined) return this.applyToCluster(request, caller);
+    this.deps.stepDown.observe(request);
+    return { response: this.alarm(request.alarm) };
   }
 
   private applyToCluster(request: InternalRaftRequest, caller: Identity): Applied {

@@ -12,6 +12,7 @@ export * from './permission-checks.ts';
 export * from './quota.ts';
 export * from './range.ts';
 export * from './result-size.ts';
+export * from './step-down.ts';
 export * from './store-view.ts';
 export { v2StoreIn } from './stored-members.ts';
 export * from './txn.ts';

@@ -13,6 +13,8 @@ const PREFIX = 'binnacle-timestamp ';
 /** The tag of `id`, which is encoded first. */
 const ID_TAG = 0x08;
 
+/** The resolution of point-in-time recovery. */
+export const TIMESTAMP_INTERVAL_MS = 100;
 /**
  * An idle cluster writes and archives one timestamp this often, which distinguishes it from a
  * stopped archiver.
@@ -45,6 +47,8 @@ export interface Timestamp {
   readonly appliedIndex: number;
   readonly revision: number;
   readonly progress: ArchiveProgress;
+  /** The leader's version of Binnacle. Versions before 0.10 do not record it. */
+  readonly version?: string;
 }
 
 /**

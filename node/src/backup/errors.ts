@@ -15,6 +15,8 @@ export type BackupErrorCode =
   | 'Refused'
   /** A member failed to carry out a restore step. */
   | 'Member'
+  /** The caller has stopped waiting for the destination. */
+  | 'Interrupted'
   /** It is unknown whether the restore request was recorded. */
   | 'Unclear';
 

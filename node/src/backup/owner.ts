@@ -16,6 +16,11 @@ export function ownerText({ name, namespace }: Owner): string {
   return namespace === undefined ? name : `${namespace}/${name}`;
 }
 
+export function ownerOfText(text: string): Owner {
+  const slash = text.indexOf('/');
+  return { name: text.slice(slash + 1), namespace: slash < 0 ? undefined : text.slice(0, slash) };
+}
+
 interface Owned {
   readonly cluster: Owner;
 }

@@ -14,6 +14,7 @@ import type { Receipt } from './receipt.ts';
 /** Consecutive failures without progress. The delay doubles after each one. */
 const MAX_FAILURES = 6;
 const FIRST_PAUSE_MS = 100;
+const FINAL_ERRORS = ['NotFound', 'Damaged', 'Interrupted'] as const;
 
 export type StoredSnapshot = Pick<
   Manifest,
@@ -108,7 +109,7 @@ async function* readResuming(
       // that, as well as excess data.
       if (position >= bytes || (position === from && failures > 0)) return;
     } catch (error) {
-      if (isBackupError(error, 'NotFound') || isBackupError(error, 'Damaged')) throw error;
+      if (FINAL_ERRORS.some((code) => isBackupError(error, code))) throw error;
       problem = error;
     }
     if (++failures > MAX_FAILURES) {

@@ -1,6 +1,8 @@
 // What the members of a standby record and report, on Kubernetes and in a local cluster alike. See
 // docs/design/standby.md. Clusters are named NAMESPACE/NAME, or NAME outside Kubernetes.
 
+export const CLUSTER_REFERENCE = /^([a-z0-9][a-z0-9-]{0,62}\/)?[A-Za-z0-9][\w.-]{0,252}$/;
+
 /** A member that has not reached the destination for this long reports it as silent. */
 export const DESTINATION_SILENCE_MS = 30_000;
 
@@ -43,6 +45,7 @@ export interface PromotionMark {
   readonly epoch: number;
   readonly kind: 'planned' | 'forced';
   readonly cluster: string;
+  readonly clusterId: string;
   /** The cluster that it replaces. */
   readonly source: string;
   readonly sourceId: string;
@@ -76,6 +79,14 @@ export interface StandbyState {
   readonly promotion?: Promotion;
 }
 
+export const NEW_STANDBY: StandbyState = {
+  role: 'standby',
+  epoch: 0,
+  usedRequests: [],
+  candidates: {},
+};
+export const NEW_PRIMARY: StandbyState = { ...NEW_STANDBY, role: 'primary' };
+
 /** What a following member reports. */
 export interface StandbyProgress {
   /** Empty, like `revision` and `completeUntilMs` are 0, until the member has a copy. */
@@ -93,6 +104,17 @@ export interface StandbyProgress {
   /** Why the member does not follow or is not promoted; empty if nothing prevents it. */
   readonly problem: string;
 }
+
+export const NO_PROGRESS: StandbyProgress = {
+  source: '',
+  revision: 0,
+  completeUntilMs: 0,
+  lagMs: 0,
+  isSourceSilent: false,
+  isDestinationSilent: false,
+  steppedDownFor: '',
+  problem: '',
+};
 
 const timeText = (timeMs: number): string => new Date(timeMs).toISOString();
 

@@ -7,7 +7,7 @@ import {
   takeBaseBackup,
 } from '../backup/index.ts';
 import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
-import { printable } from '../base/index.ts';
+import { CLUSTER_REFERENCE, printable } from '../base/index.ts';
 import { Client } from '../client/index.ts';
 import { archiveSummary } from '../client/archive-summary.ts';
 import type { KitFile } from '../kubernetes/index.ts';
@@ -23,8 +23,9 @@ import {
 import { kitStatus } from './backup/kit-status.ts';
 import { printBackups } from './backup/list.ts';
 import { settingsOf } from './backup/settings.ts';
+import { quoted } from './ctl/quoted.ts';
 import { UsageError } from '../terminal/errors.ts';
-import { boolFlag, durationFlag, intFlag, type Flags } from '../terminal/flags.ts';
+import { boolFlag, durationFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
 import { loginOf } from '../terminal/login.ts';
 import { WRITE_OUT, formatOf } from '../terminal/output.ts';
 import { jsonText } from '../wire/json/go-json.ts';
@@ -45,6 +46,11 @@ const FLAGS = [
   COMPRESSION,
   KEY_FILE,
   ALLOW_UNENCRYPTED,
+  textFlag(
+    'step-down-for',
+    '',
+    'Make the cluster stop serving for good, in favor of the standby with this name.',
+  ),
   boolFlag('base-backup', 'Take a base backup now and exit. The archiver can keep running.'),
   boolFlag('status', 'Print the lag of the archive and exit.'),
   boolFlag('disable', 'Turn archiving off in the cluster and exit. Stop the archiver first.'),
@@ -93,6 +99,7 @@ async function archive(given: string, flags: Flags, kit: KitFile | undefined): P
     windowMs: /^0[dhms]?$/.test(flags.text('window')) ? 0 : periodMs(flags, 'window', '1m'),
     baseIntervalMs: periodMs(flags, 'base-interval', '1m'),
     baseEntries: flags.number('base-entries'),
+    stepDownFor: successorOf(flags),
     holdMs: periodMs(flags, 'hold', '1m'),
     // On Kubernetes, the key can be absent only because the configuration has none.
     allowsUnencrypted: flags.bool('allow-unencrypted') || kit !== undefined,
@@ -118,6 +125,16 @@ async function archive(given: string, flags: Flags, kit: KitFile | undefined): P
     status?.close();
     destination.close();
   }
+}
+
+/** @throws UsageError */
+function successorOf(flags: Flags): string | undefined {
+  if (!flags.isGiven('step-down-for')) return undefined;
+  const name = flags.text('step-down-for');
+  if (CLUSTER_REFERENCE.test(name)) return name;
+  throw new UsageError(
+    `--step-down-for ${quoted(name)} is not a valid cluster: use NAME or, on Kubernetes, NAMESPACE/NAME`,
+  );
 }
 
 /**

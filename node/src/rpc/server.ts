@@ -43,8 +43,8 @@ export interface ListenOptions {
   readonly tls?: TlsOptions;
   /** Called for each new connection. Overrides `tls`. */
   readonly acceptance?: () => Acceptance;
-  /** Closes HTTP/2 connections. */
-  readonly only?: 'http/1.1';
+  /** Takes the HTTP/2 connections, which are then not served. */
+  readonly onHttp2?: (socket: Socket) => void;
 }
 
 /** The state of an accepted socket. */
@@ -221,7 +221,7 @@ export class RpcServer {
         entry.activity = this.http1.accept(socket, peer);
         return;
       }
-      if (entry.options.only === 'http/1.1') return void socket.destroy();
+      if (entry.options.onHttp2 !== undefined) return entry.options.onHttp2(socket);
       const connection = new Connection(socket, peer, this.connectionOptions);
       this.connections.add(connection);
       entry.connection = connection;
@@ -238,11 +238,16 @@ export class RpcServer {
    * a GOAWAY and are closed after `graceMs`. Running calls continue until then.
    */
   applyTlsMode(graceMs: number): void {
-    const outdated = [...this.sockets].filter(([, entry]) => !isAccepted(entry));
+    this.disconnect(graceMs, (entry) => !isAccepted(entry));
+  }
+
+  /** The selected connections get a GOAWAY, and are closed after `graceMs`. */
+  disconnect(graceMs: number, isSelected = (_: AcceptedSocket) => true): void {
+    const outdated = [...this.sockets].filter(([, entry]) => isSelected(entry));
     if (outdated.length === 0) return;
     for (const [, entry] of outdated) entry.connection?.drain();
     this.clock.after(graceMs, () => {
-      for (const [socket, entry] of outdated) if (!isAccepted(entry)) socket.destroy();
+      for (const [socket, entry] of outdated) if (isSelected(entry)) socket.destroy();
     });
   }
 

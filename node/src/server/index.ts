@@ -60,7 +60,17 @@ export {
   writeAtomically,
 } from './restore/siblings.ts';
 export { Replay, type ReplayLimit } from './restore/replay.ts';
-export { writeRestoredMember } from './restore/restored-member.ts';
+export {
+  markCompacted,
+  replaceMembers,
+  writeInitialLog,
+  writeRestoredMember,
+  type RestoreWorld,
+} from './restore/restored-member.ts';
+export { formerMembers, membersOfData } from './restore/former-members.ts';
+export { promotionIn, setPromotion } from './restore/promotion-mark.ts';
+export { stepDownAsSuperseded } from './archive/step-down.ts';
+export { StandbyPort } from './states/standby-port.ts';
 export { checkConfig } from './check-config.ts';
 export { startMember, type RunningMember } from './start-member.ts';
 export type { ProcessExitHooks, StartExtras } from './start-args.ts';

@@ -38,6 +38,8 @@ export interface RunningMember {
    * before it started.
    */
   readonly isServing: boolean;
+  /** Whether the archive lacks no write, or archiving is off. */
+  readonly isArchived: boolean;
   /** Serves the same endpoints as --listen-metrics-urls. */
   readonly serveProbe: HttpHandler;
   /**
@@ -117,6 +119,9 @@ async function run(args: StartArgs): Promise<RunningMember> {
     get isServing() {
       return isServing;
     },
+    get isArchived() {
+      return !tasks.archiving.status()?.lagMs;
+    },
     serveProbe: (request, responder) => ports.serveProbe(request, responder),
     closeToClients: (graceMs) => ports.closeToClients(graceMs),
     prepareRestart: (graceMs) => ports.closeToClients(graceMs).finally(() => audit?.close()),
@@ -179,7 +184,7 @@ function clientPorts(
   ports.register(healthService(health));
   ports.register(usage.service());
   ports.register(migrationService(member, calls));
-  ports.register(archiveService(member, tasks.archiving));
+  ports.register(archiveService(member, tasks.archiving, calls));
   return ports;
 }
 

@@ -93,6 +93,9 @@ export class ArchiverHost {
       term: status.raftTerm,
       index: status.raftAppliedIndex,
       readLog: (request) => within(clock, client.call(host, ArchiveService.readLog, request, CALL)),
+      origin: () => within(clock, client.call(host, ArchiveService.origin, {}, CALL)),
+      stepDown: (request) =>
+        within(clock, client.call(host, ArchiveService.stepDown, request, CALL)),
       report: (request) => {
         this.options.onReport(request);
         return within(clock, client.call(host, ArchiveService.report, request, CALL));

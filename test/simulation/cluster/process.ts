@@ -247,7 +247,7 @@ export class SimProcess implements Endpoint {
     const passwords = new Passwords(member.config.bcryptCost);
     const services = clientServices({ member, leases, health, passwords, failover });
     services.push(healthService(health));
-    if (this.archiving !== undefined) services.push(archiveService(member, this.archiving));
+    if (this.archiving !== undefined) services.push(archiveService(member, this.archiving, calls));
     const guard = learnerGuard(member);
     const checkRole = (call: CallContext): undefined => {
       const rejection = guard(call);

@@ -2,7 +2,7 @@
 // and proposals are applied directly.
 import { SILENT_LOGGER, utf8FromText, type EtcdError, type Random } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
-import { Alarms, Applier, Membership, Quota } from '../../apply/index.ts';
+import { Alarms, Applier, Membership, Quota, StepDownState } from '../../apply/index.ts';
 import { ANONYMOUS, AuthStore, SimpleTokens } from '../../auth/index.ts';
 import { LeaseTable, leaseStoreOf, type Timekeeper } from '../../lease/index.ts';
 import { FakeLeader } from '../../lease/testing/fake-leader.ts';
@@ -61,6 +61,7 @@ export class FakeMember {
     this.applier = new Applier({
       store,
       leases,
+      stepDown: new StepDownState(backend.bucket('meta')),
       alarms: new Alarms(backend),
       auth: this.auth,
       membership,

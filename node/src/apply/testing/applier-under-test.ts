@@ -10,6 +10,7 @@ import { Alarms } from '../alarms.ts';
 import { Applier, type Applied } from '../applier.ts';
 import { Membership } from '../membership.ts';
 import { Quota } from '../quota.ts';
+import { StepDownState } from '../step-down.ts';
 
 export class ApplierUnderTest {
   readonly store: MvccStore;
@@ -54,6 +55,7 @@ export class ApplierUnderTest {
     this.applier = new Applier({
       store,
       leases: leaseStoreOf(leaseTable, store),
+      stepDown: new StepDownState(backend.bucket('meta')),
       alarms: this.alarms,
       auth: this.auth,
       membership: this.membership,

@@ -13,6 +13,7 @@ import { attach } from './attach.ts';
 import { compareTimelines } from './history.ts';
 import { pointIn, timeText, type ArchiveContext } from './context.ts';
 import type { BaseBackup } from './timeline.ts';
+import { Succession } from './succession.ts';
 import { TimelineWriter } from './timeline-writer.ts';
 
 /** Reports continue while an upload hangs, so that members keep the log. */
@@ -24,6 +25,7 @@ const LOGIN_ERRORS = ['UserEmpty', 'AuthFailed', 'PermissionDenied'] as const;
 export class Archiver {
   private readonly context: ArchiveContext;
   private writer: TimelineWriter | undefined;
+  private succession: Succession | undefined;
   private abandoned: string | undefined;
   /** The last timeline of another archiver that this one has looked at. */
   private concurrentTimeline = '';
@@ -60,6 +62,7 @@ export class Archiver {
           if (!this.hasAttached && isRejection(error)) throw error;
           this.setError(errorText(error));
           if (this.writer?.isStale === false) this.writer.tend();
+          if (isBackupError(error, 'Destination')) this.succession?.maintain(undefined, false);
           // The cluster is polled more often: a new leader must not cost seconds of lag.
           const longestMs = isBackupError(error, 'Destination') ? LONGEST_RETRY_MS : 500;
           await this.sleep(backoffDelayMs(failures++, FIRST_RETRY_MS, longestMs));
@@ -109,6 +112,10 @@ export class Archiver {
     this.wake();
   }
 
+  private get backgroundError(): string {
+    return [this.writer?.error, this.succession?.error].filter(Boolean).join('; ');
+  }
+
   private wake(): void {
     this.isAwake = true;
     this.endSleep?.();
@@ -116,8 +123,11 @@ export class Archiver {
 
   private async attached(): Promise<TimelineWriter> {
     if (this.writer === undefined || this.writer.isStale) {
+      // A standby serves nobody for months, and each attempt would list the destination.
+      if (this.error !== '') await this.context.source.reach();
       const timeline = await attach(this.context, this.abandoned);
       this.writer = new TimelineWriter(this.context, timeline, () => this.wake());
+      this.succession = new Succession(this.context, () => this.wake());
       this.hasAttached = true;
       this.reported = '';
     }
@@ -134,12 +144,14 @@ export class Archiver {
     if (writer.isStale) return true;
     await this.report(writer);
     writer.maintain();
+    const { archivedIndex, archivedMs } = writer.progress;
+    this.succession?.maintain(archivedIndex, archivedMs > 0 && progress === 'current');
     return progress === 'current';
   }
 
   private async report(writer: TimelineWriter): Promise<void> {
     const { source, settings } = this.context;
-    const request = { ...writer.progress, holdMs: settings.holdMs, error: writer.error };
+    const request = { ...writer.progress, holdMs: settings.holdMs, error: this.backgroundError };
     const text = JSON.stringify(request);
     if (text === this.reported) return;
     const { previousTimeline } = await source.report(request);
@@ -159,7 +171,7 @@ export class Archiver {
     const { clock, source, settings } = this.context;
     if (this.isStopping) return;
     this.keepalive = clock.after(Math.min(KEEPALIVE_MS, settings.holdMs / 4), () => {
-      const error = this.error || (this.writer?.error ?? '');
+      const error = this.error || this.backgroundError;
       // The interval between uploads can be longer than that between checks.
       if (this.writer?.isStale === false) this.writer.tend();
       // A new leader may have missed the last progress.

@@ -18,7 +18,7 @@ import { assembleTimeline, isUnlisted, type Timeline } from './timeline.ts';
 const EXPLANATIONS: Readonly<Record<TimelineReason, string>> = {
   first: 'the destination has no timeline of this cluster',
   gap: 'the previous timeline cannot be continued, so the archive has a gap',
-  diverged: 'the cluster was restored or recovered',
+  diverged: 'the cluster was restored, recovered or promoted',
   unrelated: 'this is a new cluster that does not hold the data of the previous timeline',
 };
 
@@ -155,6 +155,8 @@ async function reasonAfter(
   const isAhead = start.revision >= tailOf(previous).revision;
   if (isSameId && isAhead && discontinuity === 'purged') return 'gap';
   if (isRestored(start)) return 'diverged';
+  // A planned promotion does not raise the revision.
+  if (!isSameId && (await source.origin()).promotion !== '') return 'diverged';
   if (!isSameId || start.revision < previous.start.revision) return 'unrelated';
   // A forced new cluster keeps the older part of the log.
   return (await source.read(previous.start, 0)) === 'diverged' ? 'unrelated' : 'diverged';

@@ -12,10 +12,16 @@ export class Job {
   isRunning = false;
   private readonly context: Pick<ArchiveContext, 'clock' | 'note'>;
   private readonly title: string;
+  private readonly longestRetryMs: number;
   private failures = 0;
   private notBeforeMs = -Infinity;
 
-  constructor(context: Pick<ArchiveContext, 'clock' | 'note'>, title: string) {
+  constructor(
+    context: Pick<ArchiveContext, 'clock' | 'note'>,
+    title: string,
+    longestRetryMs = LONGEST_RETRY_MS,
+  ) {
+    this.longestRetryMs = longestRetryMs;
     this.context = context;
     this.title = title;
   }
@@ -33,7 +39,7 @@ export class Job {
       this.failures = 0;
       this.error = '';
     } catch (error) {
-      const delayMs = backoffDelayMs(this.failures++, FIRST_RETRY_MS, LONGEST_RETRY_MS);
+      const delayMs = backoffDelayMs(this.failures++, FIRST_RETRY_MS, this.longestRetryMs);
       this.notBeforeMs = this.context.clock.monotonicMs() + delayMs;
       this.error = `${this.title} failed: ${messageOf(error)}`;
       this.context.note(`${this.error}; retrying in ${delayMs / 1000} s`);

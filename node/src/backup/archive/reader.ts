@@ -12,18 +12,23 @@ import { chainOf, type Segment, type Timeline } from './timeline.ts';
 const PREFETCH_SEGMENTS = 8;
 const PREFETCH_BYTES = 32 * 1024 ** 2;
 
+export type TimelineLog = Pick<Timeline, 'id' | 'segments' | 'bases'>;
+
 /**
  * Yields the entries from `fromIndex` to `toIndex`, both included, in batches of a few megabytes.
+ * @param known the last timestamp entry before `fromIndex`, which the log must share
  * @throws BackupError Damaged, NotFound, Key, Destination
  */
 export async function* readEntries(
   destination: Destination,
-  timeline: Timeline,
+  timeline: TimelineLog,
   fromIndex: number,
   toIndex: number,
   key: SealingKey | undefined,
+  known?: Point,
 ): AsyncGenerator<Entry[], void, undefined> {
   const cursor = new Cursor(timeline, fromIndex, toIndex);
+  if (known !== undefined) cursor.expect(known);
   const unreadable = new Set<string>();
   let plan = planOf(timeline.segments, fromIndex, toIndex);
   let relistedAt: number | undefined;
@@ -67,7 +72,7 @@ class Cursor {
   /** Ids of the timestamp entries that must be at these indexes. */
   private readonly expected = new Map<number, string>();
 
-  constructor({ bases }: Timeline, fromIndex: number, toIndex: number) {
+  constructor({ bases }: TimelineLog, fromIndex: number, toIndex: number) {
     this.next = fromIndex;
     this.toIndex = toIndex;
     for (const { archive } of bases) this.expect(archive.end);
@@ -94,7 +99,7 @@ class Cursor {
     return batch;
   }
 
-  private expect({ index, id }: Point): void {
+  expect({ index, id }: Point): void {
     this.expected.set(index, id);
   }
 }

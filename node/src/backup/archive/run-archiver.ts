@@ -1,6 +1,8 @@
 // An archiver for a real cluster.
-import { formatId, messageOf } from '../../base/index.ts';
-import type { Client } from '../../client/index.ts';
+import { GrpcStatus, formatId, messageOf } from '../../base/index.ts';
+import { statusOf } from '../../client/errors.ts';
+import type { CallOptions, Client } from '../../client/index.ts';
+import { OriginResponse } from '../../wire/gen/archive.ts';
 import { realWorld } from '../../platform/index.ts';
 import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
 import type { Destination } from '../destinations/destination.ts';
@@ -168,7 +170,17 @@ class Connection {
         isLeader: role === 'leader',
         readLog: async (request) => (await this.current()).archive.readLog(request, call),
         report: async (request) => (await this.current()).archive.report(request, call),
+        origin: () => this.origin(call),
+        stepDown: async (request) => (await this.current()).archive.stepDown(request, call),
       };
+    });
+  }
+
+  private async origin(call: CallOptions): Promise<OriginResponse> {
+    return (await this.current()).archive.origin(call).catch((error: unknown) => {
+      // During an upgrade, the leader can be of a version without it.
+      if (statusOf(error) === GrpcStatus.Unimplemented) return OriginResponse.create();
+      throw error;
     });
   }
 

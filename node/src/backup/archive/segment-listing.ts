@@ -50,6 +50,20 @@ export async function listSegments(
   return { segments: [...walk.found.values()], unlisted };
 }
 
+/**
+ * The segments that start at `fromIndex` or later, usually with one request.
+ * @throws BackupError Destination
+ */
+export async function listNewSegments(
+  listing: Listing,
+  timeline: string,
+  fromIndex: number,
+): Promise<Segment[]> {
+  const walk = new Walk(listing, timeline, { savesRequests: true });
+  await walk.run(fromIndex, Infinity);
+  return [...walk.found.values()];
+}
+
 /** Whether a listing started early enough to include the log from `index` on. */
 export function startsBefore(segments: readonly Segment[], index: number): boolean {
   return segments.some(({ first, last }) => first.index <= index && index < last.index);

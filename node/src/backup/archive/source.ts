@@ -5,6 +5,8 @@ import { statusOf } from '../../client/errors.ts';
 import {
   ArchiveReportRequest,
   type ArchiveReportResponse,
+  type OriginResponse,
+  type StepDownRequest,
   type ReadLogRequest,
   type ReadLogResponse,
 } from '../../wire/gen/archive.ts';
@@ -22,6 +24,8 @@ export interface MemberLink {
   readonly isLeader: boolean;
   readLog(request: ReadLogRequest): Promise<ReadLogResponse>;
   report(request: ArchiveReportRequest): Promise<ArchiveReportResponse>;
+  origin(): Promise<OriginResponse>;
+  stepDown(request: StepDownRequest): Promise<unknown>;
 }
 
 /**
@@ -98,9 +102,26 @@ export class ClusterSource {
   }
 
   report(request: Partial<ArchiveReportRequest>): Promise<ArchiveReportResponse> {
+    return this.withLeader((leader) => leader.report(ArchiveReportRequest.create(request)));
+  }
+
+  /** @throws BackupError Source unless a member responds */
+  reach(): Promise<void> {
+    return this.withMembers(() => Promise.resolve());
+  }
+
+  origin(): Promise<OriginResponse> {
+    return this.withLeader((leader) => leader.origin());
+  }
+
+  stepDown(request: StepDownRequest): Promise<unknown> {
+    return this.withLeader((leader) => leader.stepDown(request));
+  }
+
+  private withLeader<T>(work: (leader: MemberLink) => Promise<T>): Promise<T> {
     return this.withMembers(([leader]) => {
       if (leader?.isLeader !== true) throw new BackupError('Source', 'the cluster has no leader');
-      return leader.report(ArchiveReportRequest.create(request));
+      return work(leader);
     });
   }
 

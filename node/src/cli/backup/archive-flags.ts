@@ -2,6 +2,7 @@
 import type { ArchiveSource, Destination, Owner, SealingKey } from '../../backup/index.ts';
 import type { KeySelection } from '../../recovery/index.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
+import { ownerOfText } from '../../backup/owner.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { repeatableFlag, textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 import { counter, note } from '../../terminal/progress.ts';
@@ -51,9 +52,7 @@ export function timelineOf(flags: Flags): string | undefined {
 
 export function sourceOwnerOf(flags: Flags): Owner | undefined {
   const text = nonEmpty(flags, 'source-cluster');
-  if (text === undefined) return undefined;
-  const slash = text.indexOf('/');
-  return { name: text.slice(slash + 1), namespace: slash < 0 ? undefined : text.slice(0, slash) };
+  return text === undefined ? undefined : ownerOfText(text);
 }
 
 function nonEmpty(flags: Flags, name: string): string | undefined {

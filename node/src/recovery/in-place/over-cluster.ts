@@ -139,6 +139,10 @@ async function propose(
   const newest = Math.max(highestRevision(catalog), restored);
   if (empty !== undefined) {
     const { lost, rescue } = empty;
+    if (state?.successor !== undefined && isOwnedBy(backup, access) && cluster.requiresEmpty)
+      throw new Error(
+        `nothing was restored: the cluster had stepped down for ${state.successor}, and both would serve. To follow that cluster, set standby.from and delete the ConfigMap ${access.name}-cluster. To serve anyway, run \`kubectl binnacle restore\``,
+      );
     const bump = bumpAfterLoss(lost, { restored, newest }, revisionBump);
     return {
       shown: { kind: 'lost-cluster', point, state, auth, cluster: access.name, lost, bump },

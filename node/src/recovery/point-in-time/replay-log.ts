@@ -12,8 +12,8 @@ import {
 import { RealDisk, realWorld } from '../../platform/index.ts';
 import { Replay, SnapshotError, placeSnapshot, type ReplayLimit } from '../../server/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
-import { readEntries } from '../../backup/archive/reader.ts';
-import type { Timeline } from '../../backup/archive/timeline.ts';
+import type { Point } from '../../backup/archive/names.ts';
+import { readEntries, type TimelineLog } from '../../backup/archive/reader.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 import { readSnapshot } from '../../backup/read-backup.ts';
@@ -28,12 +28,13 @@ export async function downloadDatabase(
   { destination, key, note, onDownload }: ArchiveSource,
   backup: Manifest,
   path: string,
+  world = realWorld(),
 ): Promise<void> {
   note?.(`downloading ${backup.name} (${sizeText(backup.data.bytes)})`);
   const content = readSnapshot(destination, backup, key);
   content.onProgress = (bytes) => onDownload?.(bytes, backup.snapshot.bytes);
   try {
-    await placeSnapshot(realWorld(), content, path);
+    await placeSnapshot(world, content, path);
   } catch (error) {
     if (error instanceof SnapshotError) throw new BackupError('Damaged', messageOf(error));
     throw explained(error, path);
@@ -91,10 +92,14 @@ export function withBackupOpen<T>(
 }
 
 export interface LogSpan extends ReplayLimit {
-  readonly timeline: Timeline;
+  readonly timeline: TimelineLog;
   readonly toIndex: number;
   /** Called when all entries before a timestamp are applied. */
-  readonly onTimestamp?: (timeMs: number) => Promise<void>;
+  readonly onTimestamp?: (timeMs: number, entry: Entry) => Promise<void>;
+  /** The last timestamp entry that the database has. The log must continue from it. */
+  readonly after?: Point | undefined;
+  /** Filters the log before it is applied. */
+  readonly vet?: (batches: AsyncIterable<Entry[]>) => AsyncIterable<Entry[]>;
 }
 
 /**
@@ -111,9 +116,16 @@ export async function replayLog(
   const { timeline, toIndex } = span;
   const startIndex = replay.index;
   const check = revisionCheck(source, timeline);
-  const batches = readEntries(source.destination, timeline, startIndex + 1, toIndex, source.key);
+  const batches = readEntries(
+    source.destination,
+    timeline,
+    startIndex + 1,
+    toIndex,
+    source.key,
+    span.after,
+  );
   let lastMs: number | undefined;
-  for await (const batch of batches) {
+  for await (const batch of span.vet?.(batches) ?? batches) {
     const upTo = (index: number): Entry[] =>
       batch.slice(replay.index + 1 - batch[0]!.index, Math.max(index + 1 - batch[0]!.index, 0));
     for (const entry of batch) {
@@ -124,7 +136,7 @@ export async function replayLog(
       check(replay, timestamp);
       if (!replay.hasReached(span)) await replay.apply(upTo(entry.index), span);
       if (replay.hasReached(span)) return lastMs;
-      await span.onTimestamp?.(lastMs);
+      await span.onTimestamp?.(lastMs, entry);
     }
     if (!replay.hasReached(span)) await replay.apply(upTo(toIndex), span);
     source.onProgress?.(replay.index - startIndex, toIndex - startIndex);
@@ -136,7 +148,7 @@ export async function replayLog(
  * A version that applies an entry differently from the one that wrote the archive arrives at other
  * revisions.
  */
-function revisionCheck({ allowUnverified, note }: ArchiveSource, timeline: Timeline) {
+function revisionCheck({ allowUnverified, note }: ArchiveSource, timeline: TimelineLog) {
   let hasWarned = false;
   return (
     { index, revision }: Replay,

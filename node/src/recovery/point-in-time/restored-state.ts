@@ -31,6 +31,8 @@ export interface RestoredState {
   readonly auth: AuthSummary;
   /** `NOSPACE`, `CORRUPT`: active at the point, and not in the restored data. */
   readonly clearedAlarms: readonly string[];
+  /** The cluster had stepped down for this one. The restored data serves again. */
+  readonly successor?: string | undefined;
 }
 
 export interface BuiltSnapshot {
@@ -131,7 +133,7 @@ async function advance(
  * Alarms name members that the restored cluster does not have. A database that is still too large
  * raises NOSPACE again.
  */
-function finish(replay: Replay, timeMs: number | undefined): RestoredState {
+export function finish(replay: Replay, timeMs: number | undefined): RestoredState {
   const { store, leaseTable, auth, alarms } = replay;
   const active = alarms.list();
   for (const { memberId, alarm } of active) alarms.deactivate(memberId, alarm);
@@ -150,5 +152,6 @@ function finish(replay: Replay, timeMs: number | undefined): RestoredState {
       roles: auth.roleNames(),
     },
     clearedAlarms: [...new Set(names)],
+    successor: replay.stepDown.current?.successor,
   };
 }

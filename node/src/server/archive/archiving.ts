@@ -3,6 +3,7 @@
 // lags. Until an archiver reports, nothing runs and nothing is written.
 import {
   IDLE_TIMESTAMP_MS,
+  TIMESTAMP_INTERVAL_MS,
   hasLiveArchiver,
   timestampOf,
   timestampRequest,
@@ -13,12 +14,11 @@ import { EtcdError, type Timer } from '../../base/index.ts';
 import type { ArchiveReportRequest } from '../../wire/gen/archive.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
+import { BINNACLE_VERSION } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 import { LogRetention } from '../background/log-retention.ts';
 import { LogSource } from './log-source.ts';
 
-/** The resolution of point-in-time recovery. */
-const TIMESTAMP_INTERVAL_MS = 100;
 /** After the hold time has expired, the lag is still reported for this long. */
 const EXPIRED_REPORTING_MS = 24 * 3_600_000;
 /** How long archiving stays on after a stop or a clock jump has used up the hold time. */
@@ -252,6 +252,7 @@ export class Archiving {
       timeMs,
       appliedIndex: state.appliedIndex,
       revision: state.store.revision,
+      version: BINNACLE_VERSION,
       progress,
     });
     await proposer.proposeAsLeader(request, { username, authRevision: 0 });

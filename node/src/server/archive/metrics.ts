@@ -1,7 +1,15 @@
-// The archive's lag as this member knows it. The metrics are absent while archiving is off.
+// The archive's lag as this member knows it. Those metrics are absent while archiving is off.
 import type { Registry } from 'prom-client';
 import { registerGauge } from '../../diagnostics/index.ts';
 import type { Archiving, ArchivingStatus } from './archiving.ts';
+import type { Member } from '../member/member.ts';
+
+export function registerStepDownMetric(registry: Registry, { state }: Member): void {
+  const help = 'Whether the cluster has stepped down for a standby, and serves no clients.';
+  registerGauge(registry, 'binnacle_stepped_down', help, () =>
+    Number(state.stepDown.current !== undefined),
+  );
+}
 
 export function registerArchiveMetrics(registry: Registry, archiving: Archiving): void {
   const gauge = (name: string, help: string, of: (status: ArchivingStatus) => number): void =>

@@ -1,16 +1,23 @@
 // The `binnacle.Archive` gRPC service.
 import { headerOf, unary, type Registration } from '../../api/index.ts';
-import { GrpcStatus, StatusError } from '../../base/index.ts';
+import { CLUSTER_REFERENCE, GrpcStatus, StatusError } from '../../base/index.ts';
 import { ArchiveService, ArchiveStatusResponse } from '../../wire/gen/archive.ts';
 import type { Member } from '../member/member.ts';
+import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { formerMembers } from '../restore/former-members.ts';
+import { promotionIn } from '../restore/promotion-mark.ts';
 import type { Archiving } from './archiving.ts';
+import { stepDownAsSuperseded, stepDownFor } from './step-down.ts';
 
 const MAX_READ_BYTES = 4 * 1024 ** 2;
 const MAX_ERROR_LENGTH = 1_000;
 const TIMELINE = /^[\w-]{0,64}$/;
 
-export function archiveService(member: Member, archiving: Archiving): Registration[] {
+export function archiveService(
+  member: Member,
+  archiving: Archiving,
+  calls: PeerCalls,
+): Registration[] {
   const { access, state } = member;
   return [
     unary(ArchiveService.readLog, async ({ fromIndex, maxBytes }, call) => {
@@ -43,11 +50,23 @@ export function archiveService(member: Member, archiving: Archiving): Registrati
     }),
     unary(ArchiveService.origin, async (_request, call) => {
       await access.requireLogin(call);
+      const meta = state.backend.bucket('meta');
+      const promotion = promotionIn(meta);
       return {
         header: headerOf(member),
-        formerMembers: formerMembers(state.backend.bucket('meta')),
+        formerMembers: formerMembers(meta),
         isAuthEnabled: state.auth.isEnabled,
+        steppedDownFor: state.stepDown.current?.successor ?? '',
+        promotion: promotion === undefined ? '' : JSON.stringify(promotion),
       };
+    }),
+    unary(ArchiveService.stepDown, async ({ successor, isSuperseded }, call) => {
+      await access.requireRoot(call);
+      if (!CLUSTER_REFERENCE.test(successor))
+        throw new StatusError(GrpcStatus.InvalidArgument, 'invalid name of the successor');
+      if (isSuperseded) await stepDownAsSuperseded(member, successor);
+      else await stepDownFor(member, calls, successor);
+      return { header: headerOf(member) };
     }),
   ];
 }

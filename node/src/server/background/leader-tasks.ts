@@ -68,6 +68,7 @@ export class LeaderTasks {
 
   private async pollLeases(): Promise<void> {
     const { member } = this;
+    if (member.state.stepDown.current !== undefined) return;
     // Skipping is safe: the next poll finds the expired leases again.
     const canPropose = member.isLeader && member.replica.canPropose && !member.proposer.isSuspended;
     if (canPropose) await member.timekeeper.poll();

@@ -7,7 +7,7 @@ import type { Bootstrapped } from '../member/member-deps.ts';
 import type { BootstrapPlan, PeerGet } from './bootstrap-plan.ts';
 
 /** A smaller database is read in about a second, even from a slow volume. */
-const CHECKPOINT_FROM_BYTES = 128 * 1024 * 1024;
+export const CHECKPOINT_FROM_BYTES = 128 * 1024 * 1024;
 
 export interface DataDirOptions {
   readonly config: ServerConfig;

@@ -10,7 +10,7 @@ import type { ApplyWait } from './apply-wait.ts';
 import type { LinearizableReads } from './linearizable-read.ts';
 import type { MemberDeps } from './member-deps.ts';
 import type { Peers } from './peers.ts';
-import type { Waiters } from './proposals.ts';
+import { neverSent, type Waiters } from './proposals.ts';
 import type { Proposer } from './proposer.ts';
 import type { Reconfiguration } from './reconfiguration.ts';
 import type { StateEvents } from './state-events.ts';
@@ -34,12 +34,14 @@ export class ApplyEffects implements StateEvents {
   private readonly deps: MemberDeps;
   private readonly member: AffectedMember;
   private readonly wake: () => void;
+  private hasSteppedDown: boolean;
   private readonly firstCommitListeners: (() => void)[] = [];
 
   constructor(deps: MemberDeps, member: AffectedMember, wake: () => void) {
     this.deps = deps;
     this.member = member;
     this.wake = wake;
+    this.hasSteppedDown = deps.state.stepDown.current !== undefined;
     this.confState = confStateOf(deps.state.membership.list());
   }
 
@@ -95,6 +97,11 @@ export class ApplyEffects implements StateEvents {
   }
 
   progressed(): void {
+    if (!this.hasSteppedDown && this.deps.state.stepDown.current !== undefined) {
+      this.hasSteppedDown = true;
+      // A read that waits for this entry may have begun after a write to the successor.
+      this.member.reads.abandon(neverSent(), () => true);
+    }
     this.member.reads.onApplied();
     this.member.applyWait.onApplied(this.deps.state.appliedIndex);
   }

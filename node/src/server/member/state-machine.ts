@@ -17,6 +17,7 @@ import {
   Applier,
   LARGE_KEYS,
   Quota,
+  StepDownState,
   entryRequest,
   type Applied,
   type Membership,
@@ -64,6 +65,7 @@ export class StateMachine {
   readonly auth: AuthStore;
   backend: Backend;
   alarms: Alarms;
+  stepDown: StepDownState;
   quota: Quota;
   appliedIndex = 0;
   appliedTerm = 0;
@@ -114,6 +116,7 @@ export class StateMachine {
     this.store = store;
     this.leaseTable = leaseTable;
     this.alarms = new Alarms(backend);
+    this.stepDown = new StepDownState(backend.bucket('meta'));
     const { clock, memory } = options.world;
     const { simpleTokens } = resourceShares(memory);
     const tokens = new SimpleTokens(clock, options.config.authTokenTtlSeconds, simpleTokens);
@@ -143,6 +146,7 @@ export class StateMachine {
     this.leaseTable.load(backend);
     await this.store.restore(backend);
     this.alarms = new Alarms(backend);
+    this.stepDown = new StepDownState(backend.bucket('meta'));
     this.auth.recover(backend);
     this.membership.recover(backend);
     adoptReceivedV2Store(this.options.config, this.membership, v2Store);
@@ -332,6 +336,7 @@ export class StateMachine {
       store: this.store,
       leases: leaseStoreOf(this.leaseTable, this.store),
       alarms: this.alarms,
+      stepDown: this.stepDown,
       auth: this.auth,
       membership: this.membership,
       quota: this.quota,

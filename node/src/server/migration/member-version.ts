@@ -11,6 +11,8 @@ export interface MemberVersion {
   /** The etcd version that it implements. */
   readonly implemented: string;
   readonly keepsClusterVersion: boolean;
+  /** It knows the entry of apply/step-down.ts. */
+  readonly canStepDown: boolean;
 }
 
 interface VersionedMember {
@@ -34,23 +36,26 @@ export function localVersion(
     allowed: isKept ? clusterVersion : implemented,
     implemented,
     keepsClusterVersion: config.keepClusterVersion,
+    canStepDown: true,
   };
 }
 
 /** The fields of `/version` on the peer port. etcd ignores those that it does not know. */
-export function versionFields({ allowed, implemented, keepsClusterVersion }: MemberVersion) {
-  return { etcdserver: allowed, ...(keepsClusterVersion && { implemented }) };
+export function versionFields(version: MemberVersion) {
+  const { allowed, implemented, keepsClusterVersion, canStepDown } = version;
+  return { etcdserver: allowed, ...(keepsClusterVersion && { implemented }), canStepDown };
 }
 
 /** @throws Error unless `body` is a response to `/version` */
 export function versionFromJson(body: string): MemberVersion {
   // Validated below.
-  const { etcdserver, implemented } = JSON.parse(body) as Record<string, unknown>;
+  const { etcdserver, implemented, canStepDown } = JSON.parse(body) as Record<string, unknown>;
   if (typeof etcdserver !== 'string') throw new Error('the response has no server version');
   const keepsClusterVersion = typeof implemented === 'string';
   return {
     allowed: etcdserver,
     implemented: keepsClusterVersion ? implemented : etcdserver,
     keepsClusterVersion,
+    canStepDown: canStepDown === true,
   };
 }

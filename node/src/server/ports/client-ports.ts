@@ -106,6 +106,7 @@ export class ClientPorts {
     registerConnectionMetrics(deps.metrics.registry, [this.server, this.metricsServer]);
     if (deps.config.kubernetes !== undefined)
       deps.failover.reconnect = (addresses) => this.server.drain(addresses);
+    deps.failover.disconnect = () => this.server.disconnect(GRACE_MS);
     deps.usage.held = () => this.server.holds();
     this.passwords = new Passwords(deps.config.bcryptCost, passwordThreads());
     const { auth } = deps.member.access;

@@ -24,6 +24,7 @@ import type { Member } from '../member/member.ts';
 import { neverSent } from '../member/proposals.ts';
 import { comesBack, knownClientOf } from './known-clients.ts';
 import { Returns } from './returns.ts';
+import { rejectAfterStepDown, belongsToSuccessor } from './stepped-down.ts';
 
 /** etcd ends streams with "no leader" after this long without one. */
 const NO_LEADER_ELECTIONS = 3;
@@ -52,6 +53,9 @@ export class Failover {
    * balancer, where only a new connection can lead to another member.
    */
   reconnect: ((remoteAddresses: ReadonlySet<string>) => void) | undefined = undefined;
+  /** Closes the current connections, which ends the calls that wait for a lock or an election. */
+  disconnect: (() => void) | undefined = undefined;
+  private hasSteppedDown = false;
   private readonly member: Member;
   private readonly streams = new Map<CallContext, (error: Error) => void>();
   private readonly returns: Returns;
@@ -67,11 +71,13 @@ export class Failover {
 
   /** Wraps a method. This must run before the check for a leader. */
   intercept(method: Registration): Registration {
-    return interceptMethod(method, (call, request) =>
-      this.member.progress.obstacle === undefined && this.moved.size === 0
-        ? undefined
-        : this.admit(method, call, request),
-    );
+    return interceptMethod(method, (call, request) => {
+      const { state, progress, world } = this.member;
+      if (state.stepDown.current !== undefined && belongsToSuccessor(call))
+        return rejectAfterStepDown({ ...world, returns: this.returns }, method, call, request);
+      const isWell = progress.obstacle === undefined && this.moved.size === 0;
+      return isWell ? undefined : this.admit(method, call, request);
+    });
   }
 
   /**
@@ -163,6 +169,7 @@ export class Failover {
     const { leader, config, logger } = this.member;
     this.leaderlessMs = leader === NO_MEMBER ? this.leaderlessMs + config.heartbeatIntervalMs : 0;
     this.returns.forgetEnded();
+    this.noticeStepDown();
     if (reason === undefined && leader !== NO_MEMBER && this.moved.size > 0) this.moved.clear();
     if (reason === this.reason) return;
     this.reason = reason;
@@ -172,6 +179,17 @@ export class Failover {
     }
     logger.warn('cannot serve client requests; sending clients to other members', { reason });
     this.moveRunningCalls();
+  }
+
+  private noticeStepDown(): void {
+    const { current } = this.member.state.stepDown;
+    if (current === undefined || this.hasSteppedDown) return;
+    this.hasSteppedDown = true;
+    this.member.logger.warn('the cluster has stepped down, and serves no clients', {
+      successor: current.successor,
+    });
+    for (const end of this.streams.values()) end(neverSent());
+    this.disconnect?.();
   }
 
   private moveRunningCalls(): void {

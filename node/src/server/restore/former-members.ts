@@ -1,7 +1,7 @@
 // A restore records in the database which members had the data before. Backups name their source
 // member, so this links a restored cluster to its earlier backups at every destination.
-import { utf8FromText } from '../../base/index.ts';
-import type { Bucket } from '../../storage/index.ts';
+import { EMPTY_BYTES, utf8FromText } from '../../base/index.ts';
+import type { Backend, Bucket } from '../../storage/index.ts';
 
 const KEY = utf8FromText('binnacleFormerMembers');
 /** Enough for the last several restores. */
@@ -13,7 +13,15 @@ export function formerMembers(meta: Bucket): string[] {
   return stored === undefined ? [] : Buffer.from(stored).toString().split(',');
 }
 
-export function addFormerMembers(meta: Bucket, ids: readonly string[]): void {
-  const all = [...new Set([...ids, ...formerMembers(meta)])].slice(0, MAX_MEMBERS);
-  if (all.length > 0) meta.put(KEY, utf8FromText(all.join(',')));
+/** The current members, followed by the former ones. */
+export function membersOfData(backend: Backend): string[] {
+  const current: string[] = [];
+  backend.bucket('members').forEach(EMPTY_BYTES, undefined, (id) => {
+    current.push(Buffer.from(id).toString());
+  });
+  return [...new Set([...current, ...formerMembers(backend.bucket('meta'))])].slice(0, MAX_MEMBERS);
+}
+
+export function setFormerMembers(meta: Bucket, ids: readonly string[]): void {
+  if (ids.length > 0) meta.put(KEY, utf8FromText(ids.join(',')));
 }

@@ -5,6 +5,7 @@ import {
   Applier,
   Membership,
   Quota,
+  StepDownState,
   entryRequest,
   type ApplierDeps,
   ConsistentIndex,
@@ -12,9 +13,10 @@ import {
 import { AuthStore, SimpleTokens } from '../../auth/index.ts';
 import { assert, type Clock, type Logger, type World } from '../../base/index.ts';
 import { LeaseTable, leaseStoreOf } from '../../lease/index.ts';
-import { Backend, MvccStore } from '../../storage/index.ts';
+import { Backend, CheckpointTotals, MvccStore } from '../../storage/index.ts';
 import { EntryType, type Entry } from '../../wire/gen/raft.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
+import { CHECKPOINT_FROM_BYTES } from '../data-dir/stores.ts';
 import { prepareDatabase } from '../member/new-database.ts';
 import { StorageVersion } from '../member/storage-version.ts';
 import { NextRevision, withoutKeyWrites } from './same-revision.ts';
@@ -39,10 +41,11 @@ export class Replay {
   readonly leaseTable: LeaseTable;
   readonly auth: AuthStore;
   readonly alarms: Alarms;
+  readonly stepDown: StepDownState;
+  readonly backend: Backend;
+  readonly position: ConsistentIndex;
   /** The request that is being applied, for listeners of `store.onChanges`. */
   request: InternalRaftRequest | undefined;
-  private readonly backend: Backend;
-  private readonly position: ConsistentIndex;
   private readonly applier: Applier;
   private readonly sameRevisionApplier: Applier;
   private readonly failures: readonly unknown[];
@@ -51,15 +54,29 @@ export class Replay {
 
   /**
    * Opens the database at `path`, which is modified in place.
+   * @param checkpointPath keeps an index checkpoint there, so that a member starts quickly
    * @throws BackendCorruptError, or the disk's error
    */
-  static async open(world: World, path: string, logger: Logger): Promise<Replay> {
+  static async open(
+    world: World,
+    path: string,
+    logger: Logger,
+    checkpointPath?: string,
+  ): Promise<Replay> {
     const position = new ConsistentIndex();
     const failures: unknown[] = [];
     const backend: Backend = await Backend.open(world, path, {
       logger,
       onFatal: (error) => failures.push(error),
       beforeCommit: () => position.write(backend.bucket('meta')),
+      checkpoint:
+        checkpointPath === undefined
+          ? undefined
+          : {
+              path: checkpointPath,
+              minDatabaseBytes: CHECKPOINT_FROM_BYTES,
+              totals: new CheckpointTotals(),
+            },
     });
     try {
       prepareDatabase(backend);
@@ -94,6 +111,7 @@ export class Replay {
     this.store = store;
     this.leaseTable = leaseTable;
     this.alarms = new Alarms(backend);
+    this.stepDown = new StepDownState(backend.bucket('meta'));
     this.auth = new AuthStore(backend, new SimpleTokens(clock, 0), logger);
     this.compactedSizeBytes = backend.sizeInUseBytes;
     const membership = new Membership({ clusterId: 0n, localId: 0n, maxLearners: 0, logger });
@@ -103,6 +121,7 @@ export class Replay {
       store,
       leases: leaseStoreOf(leaseTable, store),
       alarms: this.alarms,
+      stepDown: this.stepDown,
       auth: this.auth,
       membership,
       quota: new Quota(NO_QUOTA, () => 0),

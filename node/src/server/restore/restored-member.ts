@@ -1,6 +1,11 @@
 // Turns a restored database file into a member of a new cluster.
 import { EMPTY_BYTES, assert, utf8FromText, type Logger, type World } from '../../base/index.ts';
-import { Membership, type ClusterMember, ConsistentIndex } from '../../apply/index.ts';
+import {
+  Membership,
+  STEP_DOWN_KEY,
+  type ClusterMember,
+  ConsistentIndex,
+} from '../../apply/index.ts';
 import { Backend, SnapshotFiles, Wal, revisionBytes, type Bucket } from '../../storage/index.ts';
 import { encode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
@@ -8,7 +13,7 @@ import { ConfState, HardState, Snapshot, type Entry } from '../../wire/gen/raft.
 import type { plannedCluster } from '../data-dir/bootstrap-plan.ts';
 import type { DataPaths } from '../../server-flags/index.ts';
 import { bootstrapEntry } from '../member/member-change.ts';
-import { addFormerMembers } from './former-members.ts';
+import { membersOfData, setFormerMembers } from './former-members.ts';
 
 export interface RestoreWorld {
   readonly world: World;
@@ -33,10 +38,12 @@ export async function writeRestoredMember(
   cluster: PlannedCluster,
   bumpRevision: number,
 ): Promise<number> {
-  const start = startOf(cluster.members);
-  const written = await writeDatabase(tools, paths, cluster, start, bumpRevision);
-  await writeLog(tools, paths, cluster, start, written.v2Store);
-  return written.revision;
+  const backend = await Backend.open(tools.world, paths.database, { logger: tools.logger });
+  const revision = newestRevision(backend.bucket('key')) + bumpRevision;
+  replaceMembers(tools, { backend, position: new ConsistentIndex() }, cluster);
+  if (bumpRevision > 0) markCompacted(backend, revision);
+  await writeInitialLog(tools, backend, paths, cluster).finally(() => backend.close());
+  return revision;
 }
 
 /** The raft state of a cluster that has committed only its initial membership. */
@@ -53,27 +60,28 @@ function startOf(members: readonly ClusterMember[]): Start {
   return { entries, confState, commitIndex: entries.length };
 }
 
-async function writeDatabase(
-  { world, logger }: RestoreWorld,
-  paths: DataPaths,
-  { clusterId, local, members }: PlannedCluster,
-  start: Start,
-  bumpRevision: number,
-): Promise<{ readonly revision: number; readonly v2Store: Uint8Array }> {
-  const backend = await Backend.open(world, paths.database, { logger });
-  const former = keysOf(backend.bucket('members')).map((id) => Buffer.from(id).toString());
-  addFormerMembers(backend.bucket('meta'), former);
+/** Makes an open database that of a member of `cluster`, in one commit. */
+export function replaceMembers(
+  tools: RestoreWorld,
+  { backend, position }: { readonly backend: Backend; readonly position: ConsistentIndex },
+  cluster: PlannedCluster,
+  formerMembers: readonly string[] = membersOfData(backend),
+): void {
+  const meta = backend.bucket('meta');
+  setFormerMembers(meta, formerMembers);
+  meta.delete(STEP_DOWN_KEY);
   for (const name of ['members', 'members_removed']) clear(backend.bucket(name));
-  const revision = newestRevision(backend.bucket('key')) + bumpRevision;
-  if (bumpRevision > 0) markCompacted(backend, revision);
+  const membership = membershipIn(tools, backend, cluster);
+  for (const member of cluster.members) membership.add(member);
+  position.set(startOf(cluster.members).commitIndex, TERM);
+  position.write(meta);
+}
+
+function membershipIn({ logger }: RestoreWorld, backend: Backend, cluster: PlannedCluster) {
+  const { clusterId, local } = cluster;
   const membership = new Membership({ clusterId, localId: local.id, maxLearners: 1, logger });
   membership.recover(backend);
-  for (const member of members) membership.add(member);
-  const consistentIndex = new ConsistentIndex();
-  consistentIndex.set(start.commitIndex, TERM);
-  consistentIndex.write(backend.bucket('meta'));
-  await backend.close();
-  return { revision, v2Store: membership.toV2Store() };
+  return membership;
 }
 
 function keysOf(bucket: Bucket): Uint8Array[] {
@@ -92,7 +100,7 @@ function clear(bucket: Bucket): void {
  * Clients that saw revisions after the snapshot must not see the same revisions with different
  * contents.
  */
-function markCompacted(backend: Backend, revision: number): void {
+export function markCompacted(backend: Backend, revision: number): void {
   assert(Number.isSafeInteger(revision), 'a revision is an integer');
   const bumped = revisionBytes(revision, 0);
   // etcd's marker: a revision entry that belongs to no key.
@@ -126,13 +134,19 @@ function newestRevision(keys: Bucket): number {
   return newest;
 }
 
-async function writeLog(
-  { world, logger }: RestoreWorld,
+/** Call after `replaceMembers`. */
+export async function writeInitialLog(
+  tools: RestoreWorld,
+  backend: Backend,
   paths: DataPaths,
-  { clusterId, local }: PlannedCluster,
-  { entries, confState, commitIndex }: Start,
-  v2Store: Uint8Array,
+  cluster: PlannedCluster,
 ): Promise<void> {
+  const { world, logger } = tools;
+  const { clusterId, local, members } = cluster;
+  const { entries, confState, commitIndex } = startOf(members);
+  const v2Store = membershipIn(tools, backend, cluster).toV2Store();
+  // A log must never exist beside the previous members.
+  await backend.commitNow();
   const metadata = encode(Metadata, { nodeId: local.id, clusterId });
   const wal = await Wal.create(world.disk, paths.walDir, metadata, { logger });
   const vote = confState.voters[0] ?? 0n;

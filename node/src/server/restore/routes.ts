@@ -119,6 +119,12 @@ async function serveRestore(
   if (sender !== formatId(member.membership.clusterId)) {
     throw new HttpError(412, 'cluster ID mismatch: this restore is meant for another cluster');
   }
+  const successor = member.state.stepDown.current?.successor;
+  if (successor !== undefined && request.method !== 'DELETE')
+    throw new HttpError(
+      409,
+      `the cluster has stepped down for ${successor}, and a restore would make both serve. Restore that cluster, or first set standby.promote: forced on this one`,
+    );
   if (step === '/hold') return holdWrites(deps, request);
   if (step === '/commit') {
     if (request.method === 'POST') return commit(deps, generation, request);

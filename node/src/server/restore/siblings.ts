@@ -21,6 +21,8 @@ export interface SiblingPaths {
   readonly stagedPrefix: string;
   /** Path prefix of old data directories. A timestamp follows, so the newest sorts last. */
   readonly oldPrefix: string;
+  /** The copy of a standby's member. */
+  readonly standby: string;
 }
 
 const FIRST_GENERATION = 1;
@@ -38,6 +40,7 @@ export function siblingPaths(disk: Disk, dataDir: string): SiblingPaths {
     marker: `${prefix}staged.json`,
     stagedPrefix: `${prefix}staged-`,
     oldPrefix: `${prefix}old-`,
+    standby: `${prefix}standby`,
   };
 }
 

@@ -29,6 +29,11 @@ function statesOf(member: Member, phase: Phase): ReportedState[] {
   const state = raftState(member) ?? startState(member, phase) ?? linkState(member);
   const states = state === undefined ? [] : [state];
   if (member.proposer.isSuspended) states.push({ code: 'writes-suspended', detail: '' });
+  const { current } = member.state.stepDown;
+  if (current !== undefined) {
+    const cause = current.isSuperseded ? 'it was replaced by' : 'its successor is';
+    states.push({ code: 'stepped-down', detail: `${cause} ${current.successor}` });
+  }
   return states;
 }
 

@@ -1,9 +1,10 @@
 // A member opens its client ports only when it can serve. If that takes long, this listens on them
 // meanwhile, so that `binnacle doctor` can ask why. It closes the connections of gRPC and JSON
 // calls, so clients fail over as they do from a closed port.
+import type { Socket } from 'node:net';
 import { messageOf, type Clock, type Logger, type Timer } from '../../base/index.ts';
 import { STATES_PATH, type StateReport } from '../../wire/member-states.ts';
-import { RpcServer, type HttpResponder } from '../../rpc/index.ts';
+import { RpcServer, type HttpHandler, type HttpResponder } from '../../rpc/index.ts';
 import type { ServerConfig } from '../../server-flags/config.ts';
 import { clientAddresses } from '../../server-flags/listen-urls.ts';
 import { bindTargetOf } from '../ports/port-check.ts';
@@ -71,22 +72,41 @@ export class StartupPort {
   }
 
   private async listen(): Promise<void> {
-    const { config, clock, logger, certificates, report } = this.deps;
-    this.server = new RpcServer({
-      clock,
-      logger,
-      maxRequestBytes: 0,
-      httpAccess: { origins: config.cors, hostnames: config.hostWhitelist },
-      async http1({ url }, responder) {
-        if (url === STATES_PATH) respondWithStates(responder, await report());
-        // Patroni takes any error response for a lost lock, and demotes its primary.
-        else if (url.startsWith('/v3')) responder.disconnect?.();
-        else responder.respond(503, { 'Content-Type': 'text/plain' }, 'the member is starting\n');
-      },
+    this.server = await listenForStates(this.deps, async ({ url }, responder) => {
+      if (url === STATES_PATH) respondWithStates(responder, await this.deps.report());
+      else responder.respond(503, { 'Content-Type': 'text/plain' }, 'the member is starting\n');
     });
+  }
+}
+
+/**
+ * Listens on the client URLs without serving any call.
+ * @param onHttp2 takes the connections of gRPC clients, which are otherwise closed
+ */
+export async function listenForStates(
+  { config, clock, logger, certificates }: Omit<StartupPortDeps, 'report'>,
+  serve: HttpHandler,
+  onHttp2: (socket: Socket) => void = (socket) => socket.destroy(),
+): Promise<RpcServer> {
+  const server = new RpcServer({
+    clock,
+    logger,
+    maxRequestBytes: 0,
+    httpAccess: { origins: config.cors, hostnames: config.hostWhitelist },
+    async http1(request, responder) {
+      // Patroni takes any error response for a lost lock, and demotes its primary.
+      if (request.url.startsWith('/v3')) responder.disconnect?.();
+      else await serve(request, responder);
+    },
+  });
+  try {
     for (const url of clientAddresses(config)) {
       const security = clientSecurity(config, certificates, url);
-      await this.server.listen({ ...(await bindTargetOf(url)), ...security, only: 'http/1.1' });
+      await server.listen({ ...(await bindTargetOf(url)), ...security, onHttp2 });
     }
+  } catch (error) {
+    await server.close({ graceMs: 0 });
+    throw error;
   }
+  return server;
 }

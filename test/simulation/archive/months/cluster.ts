@@ -19,6 +19,7 @@ import { Archiving } from '../../../../node/src/server/archive/archiving.ts';
 import { buildConfig, type Member } from '../../../../node/src/server/index.ts';
 import type { Bootstrapped } from '../../../../node/src/server/member/member-deps.ts';
 import type { InternalRaftRequest } from '../../../../node/src/wire/gen/raft-internal.ts';
+import { OriginResponse } from '../../../../node/src/wire/gen/archive.ts';
 import { ResponseHeader } from '../../../../node/src/wire/gen/rpc.ts';
 import { Model, addUser, stateOf, type Change } from './model.ts';
 
@@ -86,6 +87,8 @@ export class ModelCluster {
         const entries = at < 0 ? [] : log.entries.slice(at, maxBytes === 0 ? at + 1 : undefined);
         return { header, entries, appliedIndex: state.appliedIndex, isLeader: true };
       },
+      origin: () => Promise.resolve(OriginResponse.create({ header })),
+      stepDown: () => Promise.reject(new Error('this cluster has no standby')),
       report: async (request) => {
         const previousTimeline = this.archiving.status()?.timeline ?? '';
         return { header, previousTimeline, timestamp: await this.archiving.accept(request) };
