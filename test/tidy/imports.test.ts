@@ -98,6 +98,7 @@ const MODULES: Record<string, readonly string[]> = {
     'pki',
     'kubernetes',
     'client',
+    'server',
     'backup',
     'recovery',
     'reconcile',

@@ -152,7 +152,9 @@ async function startIn(
       throw new ConfigError(
         "this image cannot run the pods of Binnacle's chart; use the Binnacle image",
       );
-    const member = new PodMember(config, logger, onFatal, process.env);
+    const member = new PodMember(config, logger, onFatal, process.env, async (deps) =>
+      (await import('../recovery/standby/in-pod.ts')).standbyRoles(deps),
+    );
     await member.start();
     return member;
   }

@@ -61,11 +61,13 @@ export class Archiver {
   /** Starts, restarts or stops the process to match the configuration. */
   async configure(config: ClusterConfig): Promise<void> {
     const { continuous, archive, compression } = config.backup;
+    const { stepDownFor } = config.standby;
     const location = ownLocation(this.paths, config);
     const settings = [
       `--interval=${archive.interval}`,
       `--window=${archive.recoveryWindow}`,
       `--compression=${compression}`,
+      ...(stepDownFor === '' ? [] : [`--step-down-for=${stepDownFor}`]),
     ];
     const args = continuous ? ['archive', location.url, ...settings, ...keyFlags(location)] : [];
     if (args.join('\n') === this.args.join('\n')) return;
@@ -81,6 +83,12 @@ export class Archiver {
         ? `archiving to ${location.url}; see .binnacle/logs/${ARCHIVER}.log`
         : 'archiving has stopped',
     );
+  }
+
+  /** Stops the process until the next `configure`. Archiving stays on in the cluster. */
+  pause(): Promise<void> {
+    this.args = [];
+    return this.process.stop();
   }
 
   stop(): Promise<void> {

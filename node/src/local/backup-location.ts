@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { urlOf } from '../backup/destinations/urls.ts';
 import type { BackupLocation } from '../recovery/bootstrap-from/source.ts';
 import type { ClusterConfig } from '../cluster-config/index.ts';
+import { standbySourceOf } from '../cluster-config/standby-source.ts';
 import { destinationOf, type DestinationConfig } from '../cluster-config/destination.ts';
 import type { Paths } from './paths.ts';
 
@@ -49,6 +50,14 @@ export function sourceLocation(paths: Paths, config: ClusterConfig): BackupLocat
   return locationOf(paths, source, { cluster: cluster || config.name, encryption });
 }
 
+/** The location that standby.from names, and what it selects there. */
+export function standbyLocation(paths: Paths, config: ClusterConfig) {
+  const { destination, encryption } = standbySourceOf(config);
+  const { cluster, timeline } = config.standby.from;
+  const location = locationOf(paths, destination, { cluster: cluster || config.name, encryption });
+  return { ...location, kind: destination.kind, cluster, timeline };
+}
+
 function locationOf(
   paths: Paths,
   destination: DestinationConfig,
@@ -68,16 +77,20 @@ export const keyFlags = ({ keyFile }: BackupLocation): string[] =>
  * Settings in use that name Kubernetes objects. Ignoring them would, for example, archive without
  * encryption.
  */
-export function localBackupProblems({ backup, bootstrap: { from } }: ClusterConfig): string[] {
+export function localBackupProblems(config: ClusterConfig): string[] {
+  const { backup } = config;
   const problems: string[] = [];
   const useKeyFile = 'a local cluster cannot read a Secret; use encryption.keyFile';
   if (backup.continuous && backup.encryption.secret !== '')
     problems.push(`backup.encryption.secret: ${useKeyFile}`);
-  if (from.destination.kind !== 'none' && from.encryption.secret !== '')
-    problems.push(`bootstrap.from.encryption.secret: ${useKeyFile}`);
-  if (from.destination.kind === 'volume')
-    problems.push(
-      'bootstrap.from.destination.kind: a local cluster cannot mount a volume; use kind: directory with a path',
-    );
+  for (const section of ['bootstrap', 'standby'] as const) {
+    const { destination, encryption } = config[section].from;
+    if (destination.kind !== 'none' && encryption.secret !== '')
+      problems.push(`${section}.from.encryption.secret: ${useKeyFile}`);
+    if (destination.kind === 'volume')
+      problems.push(
+        `${section}.from.destination.kind: a local cluster cannot mount a volume; use kind: directory with a path`,
+      );
+  }
   return problems;
 }

@@ -15,7 +15,7 @@ import type { ClusterState, MemberState } from './state.ts';
  * `stopped`: no process. `starting`: running but not responding yet. `stopping`: shutting down. `no
  * leader`: responding, but without a leader.
  */
-export type Role = RaftRole | 'starting' | 'restarting' | 'stopping' | 'stopped';
+export type Role = RaftRole | 'standby' | 'starting' | 'restarting' | 'stopping' | 'stopped';
 
 export interface MemberView {
   readonly name: string;
@@ -34,6 +34,8 @@ export interface MemberView {
 export interface ProcessView {
   readonly pid?: number | undefined;
   readonly isWaiting?: boolean;
+  /** The supervisor follows the source on the member's behalf. */
+  readonly isStandby?: boolean;
   readonly isStopping?: boolean;
 }
 
@@ -45,6 +47,7 @@ interface Reading {
 const CALL_TIMEOUT_MS = 5000;
 const RECONNECT_DELAY_MS = 1000;
 const STATES_TIMEOUT_MS = 900;
+const ROLE_STATES = ['standby', 'standby-stalled', 'stepped-down'];
 
 /** Keeps one client per member, so that a login never depends on another member. */
 export class Observer {
@@ -100,17 +103,33 @@ export class Observer {
     );
   }
 
+  /** What the members report about following a source, or about their step-down. */
+  async roleStates(state: ClusterState) {
+    const reports = await this.reports(state);
+    return reports.flatMap(({ name, report }) =>
+      (report?.states ?? [])
+        .filter(({ code }) => ROLE_STATES.includes(code))
+        .map(({ code, detail }) => ({ name, state: code, summary: detail, ...report?.standby })),
+    );
+  }
+
   /** Why members that may have lost state are waiting. */
   async lostStates(state: ClusterState): Promise<Finding[]> {
+    return (await this.reports(state)).flatMap(({ name, report }) =>
+      (report?.states ?? [])
+        .filter(({ code }) => LOST_STATES.includes(code))
+        .map(({ code, detail }) => stateFinding(name, code, detail)),
+    );
+  }
+
+  private reports(state: ClusterState) {
     const { tls } = clientOptionsOf(accessTo(this.paths, state));
-    const findings = state.members.map(async (member) => {
+    const reports = state.members.map(async (member) => {
       const url = clientUrl(state, member);
       const report = await readStates(url, tls, STATES_TIMEOUT_MS).catch(() => undefined);
-      return (report?.states ?? [])
-        .filter(({ code }) => LOST_STATES.includes(code))
-        .map(({ code, detail }) => stateFinding(member.name, code, detail));
+      return { name: member.name, report };
     });
-    return (await Promise.all(findings)).flat();
+    return Promise.all(reports);
   }
 
   /** The names of the members that report a damaged database. */
@@ -166,8 +185,9 @@ export function countRequests(metrics: string): number | undefined {
 
 function stateOf(
   status: StatusResponse | undefined,
-  { pid, isWaiting, isStopping }: ProcessView,
+  { pid, isWaiting, isStopping, isStandby }: ProcessView,
 ): Role {
+  if (isStandby === true) return 'standby';
   if (pid === undefined) return isWaiting ? 'restarting' : 'stopped';
   if (isStopping === true) return 'stopping';
   return status === undefined ? 'starting' : roleOf(status);

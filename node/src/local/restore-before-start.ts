@@ -40,6 +40,11 @@ export async function bootstrapCluster(
   state: ClusterState,
   notices: Notices,
 ): Promise<void> {
+  const { stepDownFor } = config.standby;
+  if (stepDownFor !== '')
+    throw new Problem(
+      `Not restoring bootstrap.from, because ${stepDownFor} may have taken over, and both clusters would serve. To follow it, replace bootstrap.from with standby.from. Otherwise, remove standby.stepDownFor.`,
+    );
   const staging = join(paths.root, 'bootstrap');
   fs.rmSync(staging, { recursive: true, force: true });
   fs.mkdirSync(staging, { mode: 0o700 });

@@ -11,7 +11,7 @@ import type { Paths } from './paths.ts';
 import { CLIENT } from './pki.ts';
 import { issueCertificates } from './prepare.ts';
 import { digestOf, readRotations, writeRotations, type Rotations } from './rotation-file.ts';
-import type { ClusterState } from './state.ts';
+import { isStandby, type ClusterState } from './state.ts';
 import { isPassingOn, trustProblem, trustedCaFile } from './trust-bundle.ts';
 
 const HANDSHAKE_TIMEOUT_MS = 3000;
@@ -85,7 +85,8 @@ async function awaitedBy(
 ) {
   const members = await Promise.all(
     state.members.map(async ({ name, clientPort, peerPort }) => {
-      const ports = [clientPort, peerPort].map((port) => presents(paths, name, state.host, port));
+      const open = isStandby(state) ? [clientPort] : [clientPort, peerPort];
+      const ports = open.map((port) => presents(paths, name, state.host, port));
       return (await Promise.all(ports)).includes(false) ? [name] : [];
     }),
   );

@@ -11,6 +11,7 @@ import { Notices, fileSink, plainLine, type NoticeSink } from './notices.ts';
 import type { Paths } from './paths.ts';
 import { prepare } from './prepare.ts';
 import { Screen } from './screen.ts';
+import { isStandby } from './state.ts';
 import { Supervisor } from './supervisor.ts';
 import { renderTable } from './table.ts';
 import { identityOf } from './run-file.ts';
@@ -51,7 +52,7 @@ export async function runCluster(paths: Paths, options: RunOptions): Promise<voi
     try {
       display.begin();
       if (await supervisor.start()) {
-        display.ready(accessTo(paths, supervisor.state));
+        display.ready(accessTo(paths, supervisor.state), isStandby(supervisor.state));
         options.onReady?.();
         await supervisor.run();
       }
@@ -149,8 +150,12 @@ class Display {
     void this.poll();
   }
 
-  ready(access: Parameters<typeof pasteLines>[0]): void {
-    this.notices.done('the cluster is ready');
+  ready(access: Parameters<typeof pasteLines>[0], isFollowing: boolean): void {
+    this.notices.done(
+      isFollowing
+        ? 'the standby has started; it serves no clients until it is promoted'
+        : 'the cluster is ready',
+    );
     const lines = pasteLines(access);
     if (this.screen === undefined) process.stdout.write(`${lines.join('\n')}\n`);
     else this.screen.print(`\n${lines.map((line) => `  ${line}`.trimEnd()).join('\n')}\n`);

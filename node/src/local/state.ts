@@ -2,8 +2,8 @@
 // a crash can resume.
 import * as fs from 'node:fs';
 import { z } from 'zod';
-import { messageOf } from '../base/index.ts';
-import { PORT_STEP, type ClusterConfig } from '../cluster-config/index.ts';
+import { NEW_STANDBY, messageOf, type StandbyState } from '../base/index.ts';
+import { hasStandby, PORT_STEP, type ClusterConfig } from '../cluster-config/index.ts';
 import { commandLineFor } from '../platform/called-as.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { Paths } from './paths.ts';
@@ -16,6 +16,8 @@ const memberSchema = z.strictObject({
   /** `joining`: not yet a voter. `leaving`: being removed, or removed but not yet cleaned up. */
   phase: z.enum(['member', 'joining', 'leaving']),
 });
+
+const withRole = z.object({ role: z.enum(['standby', 'primary']) });
 
 const stateSchema = z.strictObject({
   format: z.literal(1),
@@ -33,6 +35,8 @@ const stateSchema = z.strictObject({
    */
   founded: z.boolean(),
   members: z.array(memberSchema).min(1),
+  /** Absent unless the cluster has used the `standby` settings. Only the supervisor writes it. */
+  standby: z.custom<StandbyState>((value) => withRole.safeParse(value).success).exactOptional(),
 });
 
 export type MemberState = z.output<typeof memberSchema>;
@@ -69,8 +73,15 @@ export function newState(config: ClusterConfig, token: string): ClusterState {
     peerPort,
     founded: false,
     members,
+    ...(hasStandby(config) && { standby: NEW_STANDBY }),
   };
 }
+
+export const isStandby = ({ standby }: ClusterState): boolean => standby?.role === 'standby';
+
+/** Whether a member has the copy of a standby, which a promotion turns into its data. */
+export const hasCopy = (paths: Paths, name: string): boolean =>
+  fs.existsSync(`${paths.dataDir(name)}.standby/member/snap/db`);
 
 /** @param ordinal starts at 1 */
 export function newMember(
@@ -145,9 +156,11 @@ export function requireState(paths: Paths): ClusterState {
  * @throws Problem if too many data directories are missing
  */
 export function replaceLost(paths: Paths, state: ClusterState): string[] {
-  if (!state.founded) return [];
+  if (!state.founded || isStandby(state)) return [];
   const voters = state.members.filter((member) => member.phase === 'member');
-  const lost = voters.filter((member) => !fs.existsSync(paths.dataDir(member.name)));
+  const lost = voters.filter(
+    ({ name }) => !fs.existsSync(paths.dataDir(name)) && !hasCopy(paths, name),
+  );
   if (lost.length * 2 >= voters.length && lost.length > 0) {
     const directories = lost.map((member) => paths.dataDir(member.name)).join(', ');
     const remaining = voters

@@ -1,6 +1,6 @@
 // `npm run status`: prints the status as a table or as JSON.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatId, printable } from '../base/index.ts';
+import { formatId, printable, promotionSummary } from '../base/index.ts';
 import { commandLineFor } from '../platform/index.ts';
 import { readClientState } from '../kubernetes/client-state.ts';
 import { clientStatuses } from '../status/clients.ts';
@@ -13,7 +13,7 @@ import { accessTo } from './member-flags.ts';
 import { Observer, type MemberView } from './observer.ts';
 import type { Paths } from './paths.ts';
 import { readRun, runningMembers, runningSupervisor } from './run-file.ts';
-import { requireState, type ClusterState } from './state.ts';
+import { isStandby, requireState, type ClusterState } from './state.ts';
 import { renderTable } from './table.ts';
 
 const RATE_INTERVAL_MS = 500;
@@ -28,17 +28,23 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
   const supervisor = await runningSupervisor(paths, run);
   const pids = runningMembers(paths, run);
   const observer = new Observer(paths);
-  const look = () => observer.poll(state, (name) => ({ pid: pids.get(name) }), !asJson);
+  const follows = supervisor !== undefined && isStandby(state);
+  const look = () =>
+    observer.poll(state, (name) => ({ pid: pids.get(name), isStandby: follows }), !asJson);
   let views = await look();
   if (!asJson && pids.size > 0) {
     await sleep(RATE_INTERVAL_MS); // a rate needs two readings
     views = await look();
   }
   const waiting = pids.size > 0 ? await observer.lostStates(state) : [];
+  const roles = supervisor === undefined ? [] : await observer.roleStates(state);
+  const promotion = follows ? undefined : state.standby?.promotion;
   observer.forget();
   const startedAt = supervisor === undefined ? undefined : run?.startedAt;
   const archive =
-    supervisor !== undefined && isArchiving(paths) ? await localArchiveState() : undefined;
+    supervisor !== undefined && !follows && isArchiving(paths)
+      ? await localArchiveState()
+      : undefined;
   const clients =
     supervisor === undefined ? [] : clientStatuses(readClientState(paths.root), Date.now());
   const configuration = await readConfigStatus(paths);
@@ -49,6 +55,8 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
       archive,
       ...(clients.length > 0 && { clients }),
       ...(waiting.length > 0 && { waiting }),
+      ...(roles.length > 0 && { standby: roles }),
+      ...(promotion && { promotion: promotionSummary(promotion) }),
     };
     process.stdout.write(`${JSON.stringify(status, undefined, 2)}\n`);
   } else {
@@ -56,6 +64,11 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
     printTable(state, views, uptimeMs, supervisor);
     for (const { what, advice } of waiting)
       process.stdout.write(`! ${printable(what)}\n  → ${advice}\n`);
+    for (const { name, state: code, summary } of roles)
+      process.stdout.write(
+        `${name}: ${code === 'stepped-down' ? 'stepped down' : 'standby'}: ${printable(summary)}\n`,
+      );
+    if (promotion) process.stdout.write(`promoted: ${printable(promotionSummary(promotion))}\n`);
     if (configuration !== undefined) {
       const lines = [configuration.state, ...configuration.details, ...configuration.notes];
       process.stdout.write(`cluster.yaml: ${lines.map((line) => printable(line)).join('\n  ')}\n`);

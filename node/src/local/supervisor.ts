@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/index.ts';
 import { commandLineFor } from '../platform/index.ts';
-import type { ClusterConfig } from '../cluster-config/index.ts';
+import { hasStandby, type ClusterConfig } from '../cluster-config/index.ts';
 import { Archiver } from './archiver.ts';
 import { writeAuditPolicy } from './audit-policy.ts';
 import { LocalClients } from './clients.ts';
@@ -19,7 +19,9 @@ import { digestOf } from './rotation-file.ts';
 import { rotateOnce } from './rotation.ts';
 import { ARCHIVER, removeRun, writeRun, type ConfigStatus } from './run-file.ts';
 import { scaleOnce, type ScalingHost } from './scaling.ts';
-import { writeState, type ClusterState, type MemberState } from './state.ts';
+import type { LocalRole } from './standby.ts';
+import { isStandby, writeState, type ClusterState, type MemberState } from './state.ts';
+import { refreshTrust } from './trust-bundle.ts';
 
 const CONFIG_INTERVAL_MS = 300;
 /** How often the membership is checked when no change is in progress. */
@@ -54,6 +56,10 @@ export class Supervisor implements ScalingHost {
   private readonly processes = new Map<string, MemberProcess>();
   private readonly settings: MemberSettings;
   private readonly stopping = new AbortController();
+  private role: LocalRole | undefined;
+  private roleEnded: Promise<void> | undefined;
+  /** False while the members' processes must not run, as on a standby. */
+  private runsMembers = false;
   /** What run.json contains, or undefined after a failed write. */
   private noted: string | undefined = '';
   private certificateWork: string | undefined = 'checking the certificates';
@@ -90,12 +96,14 @@ export class Supervisor implements ScalingHost {
    */
   async start(): Promise<boolean> {
     writeAuditPolicy(this.paths, this.config);
-    for (const member of this.state.members) if (this.mayStart(member)) this.launch(member);
+    await this.startRole();
+    if (this.role === undefined) this.startMembers();
     const awaited = this.state.members.filter((member) => member.phase === 'member');
     const begun = Date.now();
     const announced = new Set<string>();
     let isStillOnTime = true;
     while (!this.isStopping) {
+      if (!this.runsMembers) return true;
       const views = await this.poll(false);
       const serving = views.filter((view) => ['leader', 'follower', 'learner'].includes(view.role));
       for (const view of serving) {
@@ -130,19 +138,28 @@ export class Supervisor implements ScalingHost {
     while (!this.isStopping) {
       const config = this.watch.poll(this.state);
       if (config !== undefined) this.applyConfig(config);
-      await this.archiver.configure(this.config);
+      await this.startRole();
+      if (this.runsMembers) await this.archiver.configure(this.config);
+      if (refreshTrust(this.paths, this.config)) {
+        this.nextCertificatesMs = 0;
+        this.clients.refresh();
+      }
       // Not awaited, so that a cluster without quorum can still be repaired.
-      void this.clients.poll(this.config, this.state);
+      void this.clients.poll(this.config, this.state, !this.runsMembers);
       if (Date.now() >= this.nextCertificatesMs) await this.renew();
       if (!this.isStopping) this.noteProcesses();
-      if (Date.now() >= this.nextScaleMs) await this.maintain();
+      if (this.runsMembers && Date.now() >= this.nextScaleMs) await this.maintain();
       await this.pause(CONFIG_INTERVAL_MS);
     }
   }
 
   poll(withRates: boolean): Promise<MemberView[]> {
     return this.settings.observe(() =>
-      this.observer.poll(this.state, (name) => this.processes.get(name) ?? {}, withRates),
+      this.observer.poll(
+        this.state,
+        (name) => this.processes.get(name) ?? { isStandby: isStandby(this.state) },
+        withRates,
+      ),
     );
   }
 
@@ -157,10 +174,38 @@ export class Supervisor implements ScalingHost {
     this.clients.stop();
     // First, so that it can upload the last writes.
     await this.archiver.stop();
-    await Promise.all([...this.processes.values()].map((process) => process.stop()));
-    this.observer.forget();
+    await Promise.all([this.roleEnded, this.stopMembers()]);
     if (this.hasDirectory) removeRun(this.paths);
     await this.lock.release();
+  }
+
+  startMembers(): void {
+    if (this.runsMembers || this.isStopping) return;
+    this.runsMembers = true;
+    this.nextScaleMs = 0;
+    for (const member of this.state.members) if (this.mayStart(member)) this.launch(member);
+  }
+
+  async stopMembers(): Promise<void> {
+    this.runsMembers = false;
+    await this.archiver.pause();
+    await Promise.all([...this.processes.values()].map((process) => process.stop()));
+    if (!this.isStopping) this.processes.clear();
+    this.observer.forget();
+  }
+
+  issueCertificates(): Promise<void> {
+    return issueCertificates(this.paths, this.notices, this.config, this.state, true);
+  }
+
+  /** The code is loaded on demand, because other clusters do not need it. */
+  private async startRole(): Promise<void> {
+    const { config, state } = this;
+    const isUsed = hasStandby(config) || config.standby.promote !== 'none' || state.standby;
+    if (this.role !== undefined || !isUsed) return;
+    this.role = new (await import('./standby.ts')).LocalRole(this);
+    this.roleEnded = this.role.run(this.stopping.signal);
+    await Promise.race([this.role.started.promise, this.roleEnded]);
   }
 
   isRunning(name: string): boolean {
@@ -169,8 +214,8 @@ export class Supervisor implements ScalingHost {
 
   async startMember(member: MemberState): Promise<void> {
     if (this.isStopping) return;
-    await issueCertificates(this.paths, this.notices, this.config, this.state, true);
-    if (!this.isStopping) this.launch(member);
+    await this.issueCertificates();
+    if (!this.isStopping && this.runsMembers) this.launch(member);
   }
 
   expectEnd(name: string, expected: boolean): void {
@@ -252,11 +297,12 @@ export class Supervisor implements ScalingHost {
       rejection,
       this.isScaling ? `scaling to ${this.desired} members\n${this.lastScaleProblem}` : '',
       ...this.state.members
-        .filter(({ name }) => !this.settings.isConfirmed(name))
+        .filter(({ name }) => this.runsMembers && !this.settings.isConfirmed(name))
         .map(({ name }) => `waiting for ${name} to respond with the current settings`),
       this.certificateWork ?? '',
       this.clients.pending(this.config),
       this.archiver.problem,
+      this.role?.problem ?? '',
     ].flatMap((text) => text.split('\n').filter(Boolean));
     const state = details.length > 0 ? 'applying' : 'applied';
     return { state: rejection === '' ? state : 'rejected', details, notes };
@@ -272,6 +318,7 @@ export class Supervisor implements ScalingHost {
     this.config = this.settings.wanted = config;
     this.nextScaleMs = this.nextCertificatesMs = 0;
     writeAuditPolicy(this.paths, this.config);
+    this.role?.reconfigure();
     if (config.members !== before.members)
       this.notices.info(`cluster.yaml: members ${before.members} → ${config.members}`);
     else this.notices.info('cluster.yaml changed');
@@ -323,7 +370,7 @@ export class Supervisor implements ScalingHost {
     if (next === undefined || process === undefined) return false;
     this.notices.info(`restarting ${next.name} with the new settings`);
     await process.stop();
-    if (!this.isStopping) process.start();
+    if (!this.isStopping && this.runsMembers) process.start();
     return true;
   }
 

@@ -62,6 +62,7 @@ const ROLE_PAINT: Readonly<Record<Role, Paint | undefined>> = {
   leader: 'green',
   follower: undefined,
   learner: 'cyan',
+  standby: 'cyan',
   'no leader': 'yellow',
   starting: 'yellow',
   stopping: 'yellow',
@@ -99,7 +100,9 @@ export function renderTable(model: TableModel, style: TableStyle): string[] {
 }
 
 function headline(model: TableModel, { width, color }: TableStyle): string {
-  const up = model.members.filter((view) => view.status !== undefined).length;
+  const up = model.members.filter(
+    ({ status, role }) => status !== undefined || role === 'standby',
+  ).length;
   const rates = model.members
     .map((view) => view.requestsPerSecond)
     .filter((each) => each !== undefined);

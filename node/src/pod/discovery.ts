@@ -25,6 +25,7 @@ import { foreignVolume } from './foreign-volume.ts';
 import { gather } from './gather.ts';
 import { checkOwnCertificates, ownCertificates } from './own-certificates.ts';
 import { refuse, type ClaimState, type Decision, type Situation } from './situation.ts';
+import { createStandby, withStandby } from './standby-pod.ts';
 import { surveyVolume } from './volume-survey.ts';
 
 const RETRY_MS = 400;
@@ -32,6 +33,8 @@ const RETRY_MS = 400;
 export type DiscoveryDeps = JoinDeps & {
   readonly reporter: StatusReporter;
   readonly certificates: Certificates;
+  /** Whether standby.from is set. */
+  readonly hasSource?: boolean;
 };
 
 export class Discovery {
@@ -59,7 +62,7 @@ export class Discovery {
   }
 
   /** Returns undefined if `stopped` is aborted first. */
-  async run(stopped: AbortSignal): Promise<StartPlan | undefined> {
+  async run(stopped: AbortSignal): Promise<StartPlan | 'follow' | undefined> {
     while (!stopped.aborted) {
       const entry = await this.attempt(stopped);
       if (entry !== undefined) return entry;
@@ -83,7 +86,7 @@ export class Discovery {
     return this.surveyed;
   }
 
-  private async attempt(stopped: AbortSignal): Promise<StartPlan | undefined> {
+  private async attempt(stopped: AbortSignal): Promise<StartPlan | 'follow' | undefined> {
     const { volume, reporter } = this.deps;
     try {
       const disk = await volume.inspect();
@@ -110,7 +113,10 @@ export class Discovery {
     return isNewRequest;
   }
 
-  private async act(situation: Situation, disk: DiskState): Promise<StartPlan | undefined> {
+  private async act(
+    situation: Situation,
+    disk: DiskState,
+  ): Promise<StartPlan | 'follow' | undefined> {
     const { reporter, config, logger } = this.deps;
     const decision = await this.withCertificates(situation, await this.decideOn(situation));
     this.claim = ['wait', 'refuse'].includes(decision.kind) ? situation.claim : undefined;
@@ -127,6 +133,11 @@ export class Discovery {
       case 'bootstrap':
         await requestBootstrap(this.deps, situation);
         return undefined; // the next attempt starts the placeholder
+      case 'create-standby':
+        await createStandby(this.deps, situation.name);
+        return undefined;
+      case 'follow':
+        return 'follow';
       case 'create':
         return prepareBootstrap(this.deps, situation.record);
       case 'join':
@@ -160,7 +171,9 @@ export class Discovery {
    * blocked by its former name.
    */
   private async decideOn(situation: Situation): Promise<Decision> {
-    const decision = decide(situation);
+    const { volume, hasSource = false } = this.deps;
+    const standby = { hasCopy: await volume.hasCopy(), hasSource };
+    const decision = withStandby(decide(situation), situation, standby);
     const { disk, record } = situation;
     if (decision.kind !== 'resume' || disk.kind !== 'data') return decision;
     const origin = await this.originOf(disk);

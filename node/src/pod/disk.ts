@@ -241,6 +241,12 @@ export class Volume {
     return decode(Metadata, await readMetadata(this.disk, walDir, this.logger));
   }
 
+  /** Whether the volume has the copy of a standby's member. */
+  hasCopy(): Promise<boolean> {
+    const dataDir = siblingPaths(this.disk, this.config.dataDir).standby;
+    return this.disk.exists(dataPaths({ dataDir, walDir: '' }).database);
+  }
+
   async hasOldData(): Promise<boolean> {
     return (await oldDirectories(this.disk, this.config.dataDir)).length > 0;
   }

@@ -1,3 +1,6 @@
 // Runs a member in a Kubernetes pod, where it bootstraps, joins and leaves the cluster
 // automatically.
 export { PodMember } from './pod-member.ts';
+export { ownerOf } from './copied-data.ts';
+export type { MemberInstance } from './member-instance.ts';
+export type { StandbyDeps, StandbyRoles } from './standby-pod.ts';

@@ -29,9 +29,12 @@ export interface MemberInstanceDeps extends DiscoveryDeps {
   readonly wantedMembers: () => number | undefined;
   /** Called when the member was removed or its data was replaced, so a new instance must start. */
   readonly onRestart: (reason: string) => void;
+  /** Awaited last before clients are served. */
+  readonly beforeServing: () => Promise<void>;
 }
 
 export class MemberInstance {
+  readonly data: DataMark;
   private readonly deps: MemberInstanceDeps;
   private readonly running: RunningMember;
   private readonly membershipSync: MembershipSync;
@@ -47,6 +50,7 @@ export class MemberInstance {
   ) {
     this.deps = deps;
     this.running = running;
+    this.data = { clusterId: running.member.membership.clusterId, generation };
     this.stopping = stopping;
     this.isRemoved = isRemoved;
     this.membershipSync = new MembershipSync({
@@ -85,6 +89,7 @@ export class MemberInstance {
           const recorded = untilRecorded(deps, { clusterId, generation }, stopping.signal);
           // Only new data waits. Other starts must not depend on the API server.
           if (entry.isUnrecorded) await recorded;
+          await deps.beforeServing();
           return !stopping.signal.aborted;
         },
       },
@@ -96,6 +101,14 @@ export class MemberInstance {
 
   get serveProbe(): RunningMember['serveProbe'] {
     return this.running.serveProbe;
+  }
+
+  get stopped(): AbortSignal {
+    return this.stopping.signal;
+  }
+
+  get isArchived(): boolean {
+    return this.running.isArchived;
   }
 
   get member(): Member {

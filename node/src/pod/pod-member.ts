@@ -20,6 +20,7 @@ import { PeerClient } from './peer-client.ts';
 import { podLookup } from './pod-addresses.ts';
 import { configOfPod, listenHostOf, podsOf, type Environment, type Pods } from './pods.ts';
 import { ProbePort, type ProbeState } from './probe-port.ts';
+import { StandbyPod, type LoadStandby } from './standby-pod.ts';
 import { StatefulSetFollower } from './stateful-set-follower.ts';
 
 const POLL_MS = 200;
@@ -34,6 +35,7 @@ export class PodMember {
   private readonly logger: Logger;
   private readonly onFatal: ProcessExitHooks['onFatal'];
   private readonly environment: Environment;
+  private readonly loadStandby: LoadStandby;
   private readonly world: World = realWorld();
   private readonly pods: Pods;
   private readonly api: KubernetesApi;
@@ -43,6 +45,7 @@ export class PodMember {
   private discovery: Discovery | undefined;
   private ready: Ready | undefined;
   private instance: MemberInstance | undefined;
+  private standby: StandbyPod | undefined;
   private statefulSet: StatefulSetFollower | undefined;
   /** Serializes the starts and stops of member instances. */
   private cycle: Promise<void> = Promise.resolve();
@@ -54,7 +57,9 @@ export class PodMember {
     logger: Logger,
     onFatal: ProcessExitHooks['onFatal'],
     environment: Environment,
+    loadStandby: LoadStandby,
   ) {
+    this.loadStandby = loadStandby;
     this.config = config;
     this.logger = logger;
     this.onFatal = onFatal;
@@ -97,34 +102,58 @@ export class PodMember {
   }
 
   private async startInstance(): Promise<void> {
+    if (this.stopped.signal.aborted) return;
     this.ready ??= await this.open();
     if (this.ready === undefined) return;
     this.statefulSet ??= this.followStatefulSet(this.ready);
-    const deps = { ...this.ready, config: this.ready.configNow() };
+    const standby = (this.standby ??= new StandbyPod(
+      { ...this.ready, environment: this.environment },
+      this.loadStandby,
+    ));
+    const wantedMembers = () => this.statefulSet?.replicas;
+    const deps = { ...this.ready, config: this.ready.configNow(), hasSource: standby.hasSource };
     const discovery = new Discovery(deps);
     this.discovery = discovery;
     this.problem = () => discovery.problem;
     const entry = await discovery.run(this.stopped.signal);
     if (entry === undefined) return;
     this.problem = () => 'the member is starting';
+    if (entry === 'follow')
+      return standby.follow(this.stopped.signal, wantedMembers).then(() => this.next());
     const { onFatal } = this;
     const over: { reason?: string } = {};
     const onRestart = (reason: string): void => {
       over.reason ??= reason;
       this.restart(reason);
     };
-    const wantedMembers = () => this.statefulSet?.replicas;
+    const checked = Promise.withResolvers<void>();
+    const beforeServing = () => checked.promise;
     this.instance = await MemberInstance.start(
-      { ...deps, onFatal, onRestart, wantedMembers },
+      { ...deps, onFatal, onRestart, wantedMembers, beforeServing },
       entry,
     );
     this.discovery = undefined;
+    checked.resolve(this.watchRole());
     // A restart may have been requested during startup.
     if (over.reason !== undefined) this.restart(over.reason);
   }
 
+  private async watchRole(): Promise<void> {
+    const { instance, standby, statefulSet } = this;
+    if (instance === undefined) return;
+    const onDemoted = () =>
+      instance === this.instance && this.restart('the cluster is no longer a primary');
+    await standby
+      ?.watch(instance, statefulSet?.isPromoteSet === true, onDemoted)
+      .catch(this.onFatal);
+  }
+
   private followStatefulSet(ready: Ready): StatefulSetFollower {
-    const follower = new StatefulSetFollower({ ...ready, member: () => this.instance?.member });
+    const follower = new StatefulSetFollower({
+      ...ready,
+      member: () => this.instance?.member,
+      onRead: () => void this.watchRole(),
+    });
     void follower.run(this.stopped.signal);
     return follower;
   }
@@ -174,6 +203,7 @@ export class PodMember {
   }
 
   private probeState(): ProbeState {
+    if (this.standby?.probeState) return this.standby.probeState();
     const { instance, discovery } = this;
     const isEmpty = discovery?.disk?.kind !== 'data';
     return {

@@ -33,8 +33,8 @@ export interface ProbeState {
   /** For the reconciler. */
   readonly report: () => Promise<PodReport>;
   /**
-   * Set while the pod waits for a valid certificate. That may have a new CA, whose rotation waits
-   * for this report from every pod.
+   * Set on a standby, and while the pod waits for a valid certificate. That may have a new CA,
+   * whose rotation waits for this report from every pod.
    */
   readonly tls?: (() => object) | undefined;
   /** Handles all other paths once the member is running. */
@@ -72,9 +72,9 @@ export class ProbePort {
     const found = endpointFor(this.endpoints, probe.path);
     if (found !== undefined) return send(responder, await dispatch(found, probe));
     const { startProblem, rest, tls } = this.state();
-    if (rest !== undefined) return rest(request, responder);
     if (tls !== undefined && probe.path === PROBE_ROUTES.tls.path)
       return send(responder, jsonLine(200, tls()));
+    if (rest !== undefined) return rest(request, responder);
     send(responder, plain(503, `${startProblem ?? 'the member is starting'}\n`));
   }
 }

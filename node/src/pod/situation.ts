@@ -82,6 +82,10 @@ export type Decision =
   | { readonly kind: 'create' }
   /** No volume has data: request the restore of bootstrap.from. */
   | { readonly kind: 'bootstrap' }
+  /** No volume has data: record that the cluster is a standby. */
+  | { readonly kind: 'create-standby' }
+  /** Follow the source, or deal with the copy that a promotion has left. */
+  | { readonly kind: 'follow' }
   /** Start from the existing data. */
   | { readonly kind: 'resume' }
   /** Switch to the staged restore, which the others committed while this member was down. */

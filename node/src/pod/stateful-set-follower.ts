@@ -1,6 +1,7 @@
 // Polls the StatefulSet for the settings that a member applies without a restart.
 import { pause, type Logger, type World } from '../base/index.ts';
 import {
+  PROMOTE,
   STATEFUL_SETS,
   gateOf,
   isRolledByMembers,
@@ -24,11 +25,14 @@ export interface FollowerDeps {
   readonly reporter: Pick<StatusReporter, 'info'>;
   /** Undefined while this pod waits to start. */
   readonly member: () => Pick<Member, 'leader' | 'isLeader' | 'preferredLeader'> | undefined;
+  /** Called after each read. */
+  readonly onRead?: () => void;
 }
 
 export class StatefulSetFollower {
   /** The desired member count. Undefined until the StatefulSet has been read. */
   replicas: number | undefined;
+  isPromoteSet = false;
   private readonly deps: FollowerDeps;
   private readonly leaderZone: LeaderZone;
   private rollback: RolloutTask | undefined;
@@ -63,6 +67,8 @@ export class StatefulSetFollower {
     const set = await api.find(STATEFUL_SETS, place);
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) return;
     this.replicas = set.spec?.replicas ?? 1;
+    this.isPromoteSet = set.metadata.annotations?.[PROMOTE] !== undefined;
+    this.deps.onRead?.();
     if (member) member.preferredLeader.isInLeaderZone = await this.leaderZone.isListedIn(set);
     const hasOtherLeader = member !== undefined && !member.isLeader && member.leader !== 0n;
     if (!isRolledByMembers(set) || hasOtherLeader || gateOf(set) === undefined) return;

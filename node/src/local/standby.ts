@@ -1,0 +1,265 @@
+// The role of a local cluster that uses the standby settings. The supervisor follows the source on
+// behalf of all members, and starts their processes only after a promotion.
+import { readdirSync } from 'node:fs';
+import {
+  NEW_PRIMARY,
+  formatId,
+  messageOf,
+  pause,
+  type Logger,
+  type StandbyState,
+} from '../base/index.ts';
+import { parsePromotion } from '../backup/archive/promotions.ts';
+import { hasStandby, type ClusterConfig } from '../cluster-config/index.ts';
+import { realWorld } from '../platform/index.ts';
+import { openSource } from '../recovery/standby/open-source.ts';
+import { PrimaryWatch, type Primary } from '../recovery/standby/primary-watch.ts';
+import type { Site } from '../recovery/standby/site.ts';
+import { StandbyMember } from '../recovery/standby/standby-member.ts';
+import { buildConfig, collectFlags } from '../server-flags/index.ts';
+import { StandbyPort, openCertificates } from '../server/index.ts';
+import { standbyLocation } from './backup-location.ts';
+import { memberFlags, peerUrl } from './member-flags.ts';
+import type { Notices } from './notices.ts';
+import type { MemberView, Observer } from './observer.ts';
+import type { Paths } from './paths.ts';
+import {
+  hasCopy,
+  isStandby,
+  newMember,
+  ordinalOf,
+  writeState,
+  type ClusterState,
+} from './state.ts';
+
+const RETRY_MS = 1_000;
+
+export interface RoleHost {
+  readonly paths: Paths;
+  readonly notices: Notices;
+  readonly observer: Observer;
+  readonly state: ClusterState;
+  readonly config: ClusterConfig;
+  poll(withRates: boolean): Promise<MemberView[]>;
+  issueCertificates(): Promise<void>;
+  startMembers(): void;
+  stopMembers(): Promise<void>;
+}
+
+type ClusterSite = Omit<Site, 'name' | 'dataDir'>;
+
+export class LocalRole {
+  /** Resolves when the members' ports are first open, or there is no standby to open them for. */
+  readonly started = Promise.withResolvers<void>();
+  /** Why the role cannot be carried out, or ''. */
+  problem = '';
+  private readonly host: RoleHost;
+  private readonly world = realWorld();
+  private round = new AbortController();
+  private roundSettings = '';
+
+  constructor(host: RoleHost) {
+    this.host = host;
+  }
+
+  /** Call after cluster.yaml has changed. */
+  reconfigure(): void {
+    if (this.settingsText() !== this.roundSettings) this.round.abort();
+  }
+
+  /** Never rejects. */
+  async run(stopped: AbortSignal): Promise<void> {
+    while (!stopped.aborted) {
+      this.round = new AbortController();
+      this.roundSettings = this.settingsText();
+      try {
+        await this.runRound(AbortSignal.any([stopped, this.round.signal]));
+      } catch (error) {
+        const problem = `standby: ${messageOf(error)}`;
+        if (problem !== this.problem) this.host.notices.error(problem);
+        this.problem = problem;
+        this.round.abort();
+        this.started.resolve();
+        await pause(this.world.clock, RETRY_MS);
+      }
+    }
+  }
+
+  private settingsText(): string {
+    const { paths, config } = this.host;
+    return JSON.stringify([standbyLocation(paths, config), config.members, config.local]);
+  }
+
+  private async runRound(ended: AbortSignal): Promise<void> {
+    const { paths, state, config } = this.host;
+    const source = hasStandby(config)
+      ? await openSource(standbyLocation(paths, config))
+      : undefined;
+    const site = this.siteOf(source);
+    try {
+      if (isStandby(state) || this.names().some((name) => hasCopy(paths, name)))
+        await this.follow(site, ended);
+      if (ended.aborted) return;
+      this.problem = '';
+      this.host.startMembers();
+      this.started.resolve();
+      await new PrimaryWatch(site, this.primary()).run(ended);
+    } finally {
+      source?.destination.close();
+    }
+  }
+
+  /** The members, and those whose copy a promotion has left behind. */
+  private names(): string[] {
+    const { paths, state } = this.host;
+    const found = readdirSync(paths.members).flatMap(
+      (one) => /^(m\d+)\.standby$/.exec(one)?.[1] ?? [],
+    );
+    return [...new Set([...state.members.map(({ name }) => name), ...found])];
+  }
+
+  private async follow(site: ClusterSite, ended: AbortSignal): Promise<void> {
+    const { paths, state, config } = this.host;
+    await this.host.stopMembers();
+    if (isStandby(state)) this.resize();
+    await this.host.issueCertificates();
+    const names = isStandby(state) ? state.members.map(({ name }) => name) : this.names();
+    const members = new Map(
+      names.map((name) => [
+        name,
+        new StandbyMember({
+          ...site,
+          logger: this.loggerOf(name),
+          name,
+          dataDir: paths.dataDir(name),
+        }),
+      ]),
+    );
+    const closers: (() => void | Promise<void>)[] = [];
+    try {
+      for (const one of state.members) {
+        const logger = this.loggerOf(one.name);
+        const flags = collectFlags({
+          argv: memberFlags(paths, config, state, one),
+          environment: {},
+        });
+        const server = buildConfig(flags);
+        const certificates = await openCertificates(server, logger);
+        const progress = () => members.get(one.name)!.progress;
+        const port = new StandbyPort({
+          config: server,
+          clock: this.world.clock,
+          logger,
+          certificates,
+          progress,
+        });
+        closers.push(
+          () => port.close(),
+          () => certificates.close(),
+        );
+        await port.listen();
+      }
+      this.problem = '';
+      if (isStandby(state)) this.started.resolve();
+      await Promise.all([...members.values()].map((member) => member.run(ended)));
+    } finally {
+      await Promise.all(closers.map(async (close) => close()));
+    }
+  }
+
+  /** The members of a standby have no membership to change. */
+  private resize(): void {
+    const { paths, state, config } = this.host;
+    const members = state.members.sort((a, b) => ordinalOf(a) - ordinalOf(b));
+    for (const member of members) member.phase = 'member';
+    members.splice(config.members);
+    for (let ordinal = 1; members.length < config.members; ordinal++)
+      if (!members.some((one) => ordinalOf(one) === ordinal))
+        members.push(newMember(state, ordinal, 'member'));
+    writeState(paths, state);
+  }
+
+  private siteOf(source: Site['source']): ClusterSite {
+    const { host } = this;
+    const { state, notices } = host;
+    return {
+      world: this.world,
+      logger: this.loggerOf('standby'),
+      cluster: state.name,
+      source,
+      settings: () =>
+        Promise.resolve({
+          promote: host.config.standby.promote,
+          members: Object.fromEntries(state.members.map((one) => [one.name, peerUrl(state, one)])),
+        }),
+      read: () => Promise.resolve(state.standby ?? NEW_PRIMARY),
+      update: (change) =>
+        Promise.resolve().then(() => this.record(change(state.standby ?? NEW_PRIMARY))),
+      beforeInstall: () => Promise.resolve(),
+      announce: (_reason, message) => notices.done(message),
+    };
+  }
+
+  private record(standby: StandbyState | undefined): StandbyState | undefined {
+    const { paths, state } = this.host;
+    if (standby === undefined) return undefined;
+    const promotion =
+      isStandby(state) && standby.role === 'primary' ? standby.promotion : undefined;
+    const next: ClusterState = {
+      ...state,
+      standby,
+      // Scaling adds the other members again.
+      ...(promotion && {
+        token: promotion.id,
+        founded: true,
+        members: state.members.filter(({ name }) => name in promotion.voters),
+      }),
+    };
+    writeState(paths, next);
+    Object.assign(state, next);
+    return standby;
+  }
+
+  private primary(): Primary {
+    const { host } = this;
+    const contact = async () => {
+      const views = (await host.poll(false)).filter(({ status }) => status !== undefined);
+      const view = views.find(({ role }) => role === 'leader') ?? views[0];
+      return (
+        view && {
+          archive: host.observer.client(host.state, view.name).archive,
+          isLeader: view.role === 'leader',
+        }
+      );
+    };
+    return {
+      async facts() {
+        const member = await contact();
+        if (member === undefined) return undefined;
+        const { header, formerMembers, promotion, steppedDownFor } = await member.archive.origin(
+          {},
+        );
+        return {
+          clusterId: formatId(header?.clusterId ?? 0n),
+          formerMembers,
+          promotion: promotion === '' ? undefined : parsePromotion(promotion),
+          hasSteppedDown: steppedDownFor !== '',
+          isLeader: member.isLeader,
+        };
+      },
+      stepDown: async (successor) =>
+        (await contact())?.archive.stepDown({ successor, isSuperseded: true }, {}),
+      isArchived: async () => !(await (await contact())?.archive.status())?.lagMs,
+    };
+  }
+
+  /** Shows the warnings, which are rare. */
+  private loggerOf(name: string): Logger {
+    const warn: Logger['warn'] = (message, fields = {}) => {
+      const { reason, error, path } = fields;
+      const detail = [reason, error, path].find((one) => typeof one === 'string');
+      this.host.notices.warn(`${name}: ${message}${detail === undefined ? '' : `: ${detail}`}`);
+    };
+    return { debug() {}, info() {}, warn, error: warn };
+  }
+}

@@ -1,0 +1,165 @@
+// A pod's part in the standby settings. The code that reads archives is large, so it is passed in,
+// and is loaded only by the pods that need it (recovery/standby/in-pod.ts).
+import { NEW_STANDBY, waitAtMost, type StandbyProgress } from '../base/index.ts';
+import { STANDBY_FROM, isStandby, placeholderRecord, type PodReport } from '../kubernetes/index.ts';
+import { callUrl } from '../peer/index.ts';
+import { PROBE_ROUTES } from '../wire/probe-routes.ts';
+import {
+  StandbyPort,
+  peerTlsOf,
+  promotionIn,
+  tlsReport,
+  type Member,
+  type ServerConfig,
+} from '../server/index.ts';
+import type { DiscoveryDeps } from './discovery.ts';
+import type { MemberInstance } from './member-instance.ts';
+import { PROBE_TIMEOUT_MS } from './peer-client.ts';
+import type { Environment } from './pods.ts';
+import type { ProbeState } from './probe-port.ts';
+import { registerReconcilerMetrics, statusCache } from './reconciler-metrics.ts';
+import type { Decision, Situation } from './situation.ts';
+
+/** A start waits this long for the source's destination. */
+const FIRST_CHECK_MS = 3_000;
+
+export interface StandbyDeps extends Omit<DiscoveryDeps, 'config' | 'hasSource'> {
+  readonly environment: Environment;
+  readonly configNow: () => ServerConfig;
+}
+
+export interface StandbyRoles {
+  /** Runs the member as a standby. */
+  follower(): { readonly progress: StandbyProgress; run(stopped: AbortSignal): Promise<void> };
+  /** `run` resolves with true when the cluster is no longer a primary. */
+  watcher(instance: MemberInstance): {
+    checkSource(): Promise<void>;
+    run(stopped: AbortSignal): Promise<boolean>;
+  };
+}
+
+export type LoadStandby = (deps: StandbyDeps) => Promise<StandbyRoles>;
+
+/** Replaces the decisions that would start a member on a standby, or an empty cluster in its place. */
+export function withStandby(
+  decision: Decision,
+  { record }: Situation,
+  { hasCopy, hasSource }: { readonly hasCopy: boolean; readonly hasSource: boolean },
+): Decision {
+  if (record !== undefined) return isStandby(record) || hasCopy ? { kind: 'follow' } : decision;
+  return decision.kind === 'create' && (hasCopy || hasSource)
+    ? { kind: 'create-standby' }
+    : decision;
+}
+
+/** @throws KubernetesError */
+export async function createStandby(
+  { records, world }: DiscoveryDeps,
+  name: string,
+): Promise<void> {
+  const { placeholderGeneration: _, ...record } = placeholderRecord(
+    undefined,
+    name,
+    new Date(world.clock.wallMs()),
+  );
+  await records.create({ ...record, state: 'founded', standby: NEW_STANDBY });
+}
+
+export class StandbyPod {
+  /** Set while the pod follows. */
+  probeState: (() => ProbeState) | undefined;
+  private readonly deps: StandbyDeps;
+  private readonly load: LoadStandby;
+  private roles: Promise<StandbyRoles> | undefined;
+  private watched: MemberInstance | undefined;
+
+  constructor(deps: StandbyDeps, load: LoadStandby) {
+    this.deps = deps;
+    this.load = load;
+  }
+
+  get hasSource(): boolean {
+    return this.deps.environment[STANDBY_FROM] !== undefined;
+  }
+
+  /** Resolves when the cluster is no longer a standby, or on abort. */
+  async follow(stopped: AbortSignal, replicas: () => number | undefined): Promise<void> {
+    const { api, pods, world, logger, certificates, configNow } = this.deps;
+    const follower = (await this.loaded()).follower();
+    const progress = () => follower.progress;
+    const port = new StandbyPort({
+      config: configNow(),
+      clock: world.clock,
+      logger,
+      certificates,
+      progress,
+    });
+    registerReconcilerMetrics(port.registry, statusCache(api, pods, world.clock));
+    const problem = (): string | undefined => {
+      const { source, problem: cause } = progress();
+      return source === ''
+        ? `the standby has no complete copy yet${cause && `: ${cause}`}`
+        : undefined;
+    };
+    await port.listen();
+    this.probeState = () => ({
+      startProblem: undefined,
+      readyProblem: problem(),
+      undecided: 'holding',
+      survey: () => undefined,
+      report: () => this.report(problem(), replicas() ?? 0),
+      tls: () => tlsReport(certificates.live),
+      rest: port.serve,
+    });
+    try {
+      await follower.run(stopped);
+    } finally {
+      this.probeState = undefined;
+      await port.close();
+    }
+  }
+
+  /**
+   * Watches a running member once its cluster uses any of the standby settings. Call it repeatedly.
+   * Resolves when the source has been checked.
+   */
+  async watch(
+    instance: MemberInstance,
+    isPromoteSet: boolean,
+    onDemoted: () => void,
+  ): Promise<void> {
+    if (this.watched === instance || !(this.hasSource || isPromoteSet || hasMoved(instance.member)))
+      return;
+    this.watched = instance;
+    const watcher = (await this.loaded()).watcher(instance);
+    void watcher.run(instance.stopped).then((isDemoted) => isDemoted && onDemoted());
+    await waitAtMost(this.deps.world.clock, FIRST_CHECK_MS, watcher.checkSource());
+  }
+
+  private loaded(): Promise<StandbyRoles> {
+    return (this.roles ??= this.load(this.deps));
+  }
+
+  /** For a rollout, the members that have a copy count as voters. */
+  private async report(problem: string | undefined, replicas: number): Promise<PodReport> {
+    if (problem !== undefined) return { problem, blankClaim: null, cluster: null };
+    const { pods, volume, certificates } = this.deps;
+    const ordinals = Array.from({ length: replicas }, (_, ordinal) => ordinal);
+    const responses = await Promise.all(
+      ordinals.map((ordinal) =>
+        callUrl(
+          PROBE_ROUTES.ready,
+          pods.probeUrlOf(ordinal),
+          { timeoutMs: PROBE_TIMEOUT_MS },
+          peerTlsOf(this.deps.configNow(), certificates),
+        ).catch(() => undefined),
+      ),
+    );
+    const voters = ordinals.filter((ordinal) => responses[ordinal]?.status === 200);
+    const cluster = { voters, learners: [], impaired: [], databaseBytes: 0 };
+    return { problem: null, blankClaim: null, cluster, hasOldData: await volume.hasOldData() };
+  }
+}
+
+const hasMoved = ({ state }: Member): boolean =>
+  state.stepDown.current !== undefined || promotionIn(state.backend.bucket('meta')) !== undefined;

@@ -1,0 +1,118 @@
+// Brings a copy to the end of its timeline, and builds a new copy from a base backup. Both are the
+// steps of a point-in-time restore.
+import { present } from '../../base/index.ts';
+import type { ArchiveSource } from '../../backup/archive/ranges.ts';
+import {
+  listNewSegments,
+  listSegments,
+  startsBefore,
+} from '../../backup/archive/segment-listing.ts';
+import { pointOf } from '../../backup/archive/segment.ts';
+import {
+  chainOf,
+  type BaseBackup,
+  type Segment,
+  type Timeline,
+} from '../../backup/archive/timeline.ts';
+import { BackupError } from '../../backup/errors.ts';
+import { ownerText } from '../../backup/owner.ts';
+import { membersOfData } from '../../server/index.ts';
+import { downloadDatabase, replayLog } from '../point-in-time/replay-log.ts';
+import { Copy, copyDirectories, pathsIn, renameDurably, type Place } from './copy.ts';
+import { ofKnownVersions } from './known-versions.ts';
+
+export interface CatchUp {
+  /** Also lists the segments that began before the copy's end, which takes more requests. */
+  readonly isThorough: boolean;
+  readonly limitIndex: number;
+  /** Called with the time of the oldest archived write that the copy lacks, if there is one. */
+  readonly onPending: (timeMs: number | undefined) => void;
+}
+
+/** @throws BackupError NotFound at a hole in the log; Damaged, Refused, Key, Destination */
+export async function catchUp(source: ArchiveSource, copy: Copy, options: CatchUp): Promise<void> {
+  const { replay } = copy;
+  const origin = present(copy.origin, 'only the copy of a source catches up');
+  const listed = await segmentsAfter(source, origin.timeline, replay.index, options.isThorough);
+  const segments = chainOf(listed.filter(({ defect }) => defect === undefined));
+  let endIndex = replay.index;
+  for (const { first, last } of segments)
+    if (first.index <= endIndex) endIndex = Math.max(endIndex, last.index);
+  const firstPending = () => listed.find(({ last }) => last.index > replay.index)?.last.timeMs;
+  options.onPending(firstPending());
+  const toIndex = Math.min(endIndex, options.limitIndex);
+  if (toIndex > replay.index)
+    await replayLog(source, replay, {
+      timeline: { id: origin.timeline, segments, bases: [] },
+      toIndex,
+      after: origin.point,
+      vet: ofKnownVersions,
+      onTimestamp(timeMs, entry) {
+        copy.setOrigin({ ...origin, point: present(pointOf(entry), 'it is a timestamp entry') });
+        options.onPending(timeMs);
+        return Promise.resolve();
+      },
+    });
+  options.onPending(firstPending());
+  if (listed.some(({ last }) => last.index > endIndex))
+    throw new BackupError(
+      'NotFound',
+      `the segment after log entry ${endIndex} of timeline ${origin.timeline} is missing or damaged`,
+    );
+}
+
+async function segmentsAfter(
+  { destination }: ArchiveSource,
+  timeline: string,
+  index: number,
+  isThorough: boolean,
+): Promise<readonly Segment[]> {
+  const recent = await listNewSegments(destination.openListing(), timeline, index);
+  const intact = recent.filter(({ defect }) => defect === undefined);
+  if (startsBefore(intact, index) || (recent.length === 0 && !isThorough)) return recent;
+  const span = { fromIndex: index, toIndex: Infinity };
+  const query = { savesRequests: true };
+  return (await listSegments(destination.openListing(), timeline, span, query)).segments;
+}
+
+/**
+ * Builds a copy that `Copy.openCurrent` puts in the place of the current one. Until it reaches the
+ * end of the archive, the current one stays.
+ * @throws BackupError
+ */
+export async function buildCopy(
+  place: Place,
+  source: ArchiveSource,
+  { timeline, base }: { readonly timeline: Timeline; readonly base: BaseBackup },
+): Promise<void> {
+  const { disk } = place.world;
+  const { partial, complete } = copyDirectories(place);
+  const paths = pathsIn(partial);
+  await disk.makeDirectory(paths.snapDir);
+  await downloadDatabase(source, base, paths.database, place.world);
+  const copy = await Copy.open(place, partial);
+  try {
+    copy.setOrigin({
+      source: ownerText(timeline.cluster),
+      sourceId: timeline.cluster.id,
+      timeline: timeline.id,
+      formerMembers: membersOfData(copy.replay.backend),
+      point: base.archive.start,
+    });
+    const endIndex = timeline.ranges.at(-1)?.to.index ?? Infinity;
+    await catchUp(source, copy, { isThorough: true, limitIndex: endIndex, onPending() {} }).catch(
+      (error: unknown) => {
+        if (copy.replay.index < endIndex) throw error;
+      },
+    );
+    if (copy.replay.index < endIndex)
+      throw new BackupError('NotFound', `the log after base backup ${base.name} is not listed yet`);
+    // Closing would abort the first index checkpoint.
+    await copy.replay.store.compactionEnd;
+  } finally {
+    await copy.replay.close();
+  }
+  for (const directory of [paths.snapDir, paths.memberDir, partial])
+    await disk.syncDirectory(directory);
+  await renameDurably(place, partial, complete);
+}

@@ -1,0 +1,261 @@
+// Keeps one member's copy current with the source's archive, and reports how far it is.
+import { IDLE_TIMESTAMP_MS } from '../../apply/index.ts';
+import {
+  DESTINATION_SILENCE_MS,
+  messageOf,
+  type CopyPosition,
+  type PromotionMark,
+  type StandbyProgress,
+  type StepDown,
+} from '../../base/index.ts';
+import { loadArchive } from '../../backup/archive/catalog.ts';
+import { Promotions } from '../../backup/archive/promotions.ts';
+import { highestRevision, type ArchiveSource } from '../../backup/archive/ranges.ts';
+import { objectsBetween, type Destination } from '../../backup/destinations/destination.ts';
+import type { SealingKey } from '../../backup/encryption.ts';
+import { isBackupError } from '../../backup/errors.ts';
+import { promotionIn } from '../../server/index.ts';
+import { BackendCorruptError } from '../../storage/index.ts';
+import { buildCopy, catchUp } from './catch-up.ts';
+import { chooseBase, type Choice, type Selection, type Situation } from './choose-base.ts';
+import { Copy, copyDirectories, setAside, type Origin, type Place } from './copy.ts';
+import { WatchedSource } from './watched-source.ts';
+
+/** How often the timelines are listed: while following, and while waiting for a base backup. */
+const CHECK_INTERVAL_MS = 10_000;
+const WAITING_INTERVAL_MS = 1_000;
+/** A base backup that could not be restored is tried again after this long. */
+const BASE_RETRY_MS = 5 * 60_000;
+const TRANSIENT_ERRORS = ['Destination', 'NotFound', 'Interrupted', 'Key'] as const;
+/** An idle source archives a timestamp well within this time. */
+const SOURCE_SILENCE_MS = 1.4 * IDLE_TIMESTAMP_MS;
+
+export interface StandbySource extends Selection {
+  readonly destination: Destination;
+  /** Called for each step, so that a rotated key takes effect. */
+  readonly key: () => Promise<SealingKey | undefined>;
+}
+
+export class Follower {
+  readonly watched: WatchedSource;
+  /** Why the last step did not reach the end of the source's archive; empty if it did. */
+  problem = '';
+  /** The promotions that the source's destination has announced. */
+  announced: readonly PromotionMark[] = [];
+  private readonly place: Place;
+  private readonly source: StandbySource;
+  private readonly promotions = new Promotions();
+  private copy: Copy | undefined;
+  /** Describes the copy, also while it is closed. */
+  private held: { origin: Origin; revision: number; stepDown: StepDown | undefined } | undefined;
+  private pendingSinceMs: number | undefined;
+  private highestRevision = 0;
+  private checkDueMs = -Infinity;
+  /** The timelines of the last listing that needed no action. */
+  private settledTimelines: string | undefined;
+  /** What the last check has found. It holds until the next one. */
+  private obstacle: { readonly problem: string; readonly sinceMs?: number } | undefined;
+  private failedBase = { name: '', untilMs: 0 };
+  private restoring = '';
+
+  constructor(place: Place, source: StandbySource) {
+    this.place = place;
+    this.source = source;
+    this.watched = new WatchedSource(source.destination, place.world.clock);
+  }
+
+  get stepDown(): StepDown | undefined {
+    return this.held?.stepDown;
+  }
+
+  get sourceId(): string | undefined {
+    return this.held?.origin.sourceId;
+  }
+
+  get progress(): StandbyProgress {
+    const { origin, revision = 0, stepDown } = this.held ?? {};
+    const nowMs = this.place.world.clock.wallMs();
+    const isDestinationSilent = this.watched.silentMs > DESTINATION_SILENCE_MS;
+    const completeUntilMs = origin?.point.timeMs ?? 0;
+    const pendingSinceMs = this.pendingSinceMs ?? this.obstacle?.sinceMs;
+    const isCurrent = origin !== undefined && pendingSinceMs === undefined && this.problem === '';
+    return {
+      source: origin?.source ?? '',
+      revision,
+      completeUntilMs,
+      lagMs: Math.max(0, nowMs - (pendingSinceMs ?? nowMs)),
+      isSourceSilent: isCurrent && !stepDown && nowMs - completeUntilMs > SOURCE_SILENCE_MS,
+      isDestinationSilent,
+      steppedDownFor: stepDown?.successor ?? '',
+      problem: this.restoring || this.problem,
+    };
+  }
+
+  private async open(): Promise<void> {
+    this.copy ??= await Copy.openCurrent(this.place);
+    this.noteCopy();
+  }
+
+  /** Hands the open copy to the caller. */
+  async release(): Promise<Copy | undefined> {
+    await this.open();
+    const { copy } = this;
+    this.copy = undefined;
+    return copy;
+  }
+
+  /** Makes the copy durable. Returns undefined if there is none. */
+  async position(): Promise<CopyPosition | undefined> {
+    await this.open();
+    const { copy } = this;
+    if (copy?.origin === undefined) return undefined;
+    const { point, ...origin } = copy.origin;
+    const { backend, index, revision } = copy.replay;
+    await backend.commitNow();
+    const epochs = this.announced.filter(({ cluster }) => cluster === origin.source);
+    return {
+      ...origin,
+      epoch: Math.max(promotionIn(backend.bucket('meta'))?.epoch ?? 0, epochs.at(-1)?.epoch ?? 0),
+      index,
+      contentId: copy.contentId,
+      completeUntilMs: point.timeMs,
+      revision,
+      highestRevision: Math.max(revision, this.highestRevision),
+      isAtEnd: this.problem === '',
+    };
+  }
+
+  /**
+   * Applies what is new. A failure becomes `problem`, and the next step tries again.
+   * @param isFinal also checks that the source has not moved to another timeline
+   */
+  async step(isFinal = false, limitIndex = Infinity): Promise<void> {
+    const { world, logger } = this.place;
+    const before = this.problem;
+    try {
+      await this.open();
+      const source = {
+        destination: this.watched.destination,
+        key: await this.source.key(),
+        note: (line: string) => logger.info(line),
+      };
+      await this.advance(
+        source,
+        isFinal || world.clock.monotonicMs() >= this.checkDueMs,
+        limitIndex,
+      );
+      this.problem = this.obstacle?.problem ?? '';
+    } catch (error) {
+      this.problem = messageOf(error);
+      if (!isBackupError(error)) await this.reset(error).catch(() => {});
+    }
+    if (this.problem === before) return;
+    if (this.problem === '') logger.info('the standby is current again');
+    else logger.warn('the standby is not current', { reason: this.problem });
+  }
+
+  /** After a disk error, only the last commit is known to be intact. */
+  private async reset(error: unknown): Promise<void> {
+    const { copy, place } = this;
+    this.copy = undefined;
+    await copy?.replay.backend.abandon();
+    if (error instanceof BackendCorruptError) await setAside(place, copyDirectories(place).current);
+    this.checkDueMs = -Infinity;
+    this.settledTimelines = undefined;
+  }
+
+  private async advance(source: ArchiveSource, isThorough: boolean, limitIndex: number) {
+    const onPending = (timeMs: number | undefined): void => {
+      this.pendingSinceMs = timeMs;
+      this.noteCopy();
+    };
+    try {
+      if (this.copy?.origin)
+        await catchUp(source, this.copy, { isThorough, limitIndex, onPending });
+    } catch (error) {
+      const isHole = isBackupError(error, 'NotFound');
+      if (!isThorough || !(isHole || isBackupError(error, 'Damaged'))) throw error;
+      if (await this.check(source, isHole ? 'hole' : 'damage')) return;
+      throw error;
+    }
+    if (isThorough) await this.check(source, undefined);
+  }
+
+  /** Returns whether the copy was replaced. */
+  private async check(source: ArchiveSource, failure: Situation['failure']): Promise<boolean> {
+    const { clock } = this.place.world;
+    const { destination } = source;
+    this.announced = await this.promotions.list(destination);
+    let timelines = '';
+    for await (const { name } of objectsBetween(
+      destination.openListing(),
+      'timeline-',
+      'timeline.',
+    ))
+      timelines += name;
+    const isUnchanged = failure === undefined && timelines === this.settledTimelines;
+    const choice = isUnchanged ? undefined : await this.choose(source, failure);
+    const isWaiting = this.copy === undefined || choice?.kind === 'wait';
+    this.checkDueMs = clock.monotonicMs() + (isWaiting ? WAITING_INTERVAL_MS : CHECK_INTERVAL_MS);
+    if (!isUnchanged) this.settledTimelines = choice?.kind === 'continue' ? timelines : undefined;
+    return choice?.kind === 'restore' && this.restore(source, choice);
+  }
+
+  private async choose(source: ArchiveSource, failure: Situation['failure']) {
+    const { destination, key } = source;
+    const catalog = await loadArchive(destination, { budget: 0, savesRequests: true });
+    this.highestRevision = highestRevision(catalog);
+    const copy = this.copy?.origin && { origin: this.copy.origin, index: this.copy.replay.index };
+    const nowMs = this.place.world.clock.wallMs();
+    const situation = { ...this.source, label: destination.label, key, nowMs, copy, failure };
+    try {
+      const choice = chooseBase(catalog, situation);
+      this.obstacle = obstacleOf(choice, copy?.origin);
+      return choice;
+    } catch (error) {
+      if (!isBackupError(error)) throw error;
+      this.obstacle = { problem: error.message };
+      return undefined;
+    }
+  }
+
+  private async restore(source: ArchiveSource, choice: Extract<Choice, { kind: 'restore' }>) {
+    const { clock } = this.place.world;
+    const { name } = choice.base;
+    if (name === this.failedBase.name && clock.monotonicMs() < this.failedBase.untilMs)
+      return false;
+    // Two open copies would need the memory of two members.
+    await (await this.release())?.replay.close();
+    this.restoring = `restoring base backup ${name} of timeline ${choice.timeline.id}`;
+    try {
+      await buildCopy(this.place, source, choice);
+    } catch (error) {
+      const isTransient = TRANSIENT_ERRORS.some((code) => isBackupError(error, code));
+      if (!isTransient) this.failedBase = { name, untilMs: clock.monotonicMs() + BASE_RETRY_MS };
+      throw error;
+    } finally {
+      this.restoring = '';
+      await this.open();
+    }
+    this.obstacle = this.pendingSinceMs = undefined;
+    // The source may have moved on meanwhile.
+    this.checkDueMs = -Infinity;
+    return true;
+  }
+
+  private noteCopy(): void {
+    const { origin, replay } = this.copy ?? {};
+    this.held = origin &&
+      replay && { origin, revision: replay.revision, stepDown: replay.stepDown.current };
+  }
+}
+
+function obstacleOf(choice: Choice, origin: Origin | undefined) {
+  if (choice.kind === 'continue') return undefined;
+  const { id, start } = choice.timeline;
+  const problem =
+    choice.kind === 'wait'
+      ? `waiting for a base backup of timeline ${id}`
+      : `base backup ${choice.base.name} could not be restored; the member's log has the reason`;
+  return { problem, sinceMs: id === origin?.timeline ? origin.point.timeMs : start.timeMs };
+}
