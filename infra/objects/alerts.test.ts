@@ -18,6 +18,7 @@ const setup: ClusterSetup = {
       continuous: true,
       secondary: { destination: { kind: 's3', s3: { bucket: 'far' } } },
     },
+    standby: { from: { destination: { kind: 'gcs', gcs: { bucket: 'east' } } } },
   }),
   namespace: 'shop',
   managedBy: 'Pulumi',
@@ -30,7 +31,7 @@ const shown = new Set(
   fs
     .readdirSync(at('../../node/src'), { recursive: true, encoding: 'utf8' })
     .filter((path) =>
-      /^(server|integrity|pod|policy|diagnostics|tls)\/.*(?<!\.test)\.ts$/.test(path),
+      /^(server|integrity|pod|policy|diagnostics|tls|standby)\/.*(?<!\.test)\.ts$/.test(path),
     )
     .flatMap((path) => text(`../../node/src/${path}`).match(/'(etcd|binnacle|grpc)_\w+'/g) ?? [])
     .map((name) => name.slice(1, -1)),
@@ -80,6 +81,7 @@ describe('alerts', () => {
     expect(names).not.toContain('certificate-near-expiry');
     expect(names).not.toContain('backup-not-verified');
     expect(names).not.toContain('archive-lag');
+    expect(names).not.toContain('standby-behind');
   });
 
   /** Evaluates an alert's expression with the given numbers in place of its series. */

@@ -1,5 +1,5 @@
 // Prometheus alerts. Each has a runbook in docs/alerts. Metric names and labels follow etcd.
-import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import { hasStandby, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';
 import { STALE_STATUS_MS } from '../../node/src/kubernetes/reconciler-status.ts';
 import type { AlertRule } from './manifest.ts';
@@ -16,7 +16,7 @@ export interface Alert {
   readonly expr: string;
   readonly summary: string;
   /** The alert exists only when this feature is enabled. */
-  readonly needs?: 'tls' | 'backup' | 'secondary' | 'archive';
+  readonly needs?: 'tls' | 'backup' | 'secondary' | 'archive' | 'standby';
 }
 
 /** Per-cluster values. Numbers are strings too, so that the chart can pass placeholders. */
@@ -48,6 +48,8 @@ const MAX_LIFETIME_DAYS = 84;
 const ARCHIVE_LAG_SECONDS = 90;
 /** Followers learn of an idle archiver's report up to five minutes late. */
 const ARCHIVE_SILENCE_SECONDS = 600;
+/** The archiver uploads at least once a minute, and the standby reads it within seconds. */
+const STANDBY_LAG_SECONDS = 90;
 /** How long a rebuild is reported. */
 const REBUILD_SECONDS = 3_600;
 const VOLUME_LEFT = 0.1;
@@ -55,6 +57,15 @@ const VOLUME_LEFT = 0.1;
 /** The label selector for this cluster's series. */
 function selector({ namespace, name }: AlertParams): string {
   return `{namespace="${namespace}",job="${name}"}`;
+}
+
+/**
+ * A standby and a cluster that has stepped down write no backups and no archive.
+ * @param window how long that still counts after a promotion
+ */
+function unlessIdle(params: AlertParams, expr: string, window: string): string {
+  const lately = (metric: string) => `max_over_time(${metric}${selector(params)}[${window}])`;
+  return `(${expr}) unless on () (${lately('binnacle_standby_stalled')} or ${lately('binnacle_stepped_down')} == 1)`;
 }
 
 function leadership(params: AlertParams): Alert[] {
@@ -228,12 +239,13 @@ function memory(params: AlertParams): Alert[] {
 }
 
 /** @param verified the series with the time of the newest verified backup */
-function backupAge(params: AlertParams, verified: string, windowHours: string): string {
+function overdue(params: AlertParams, verified: string, hours: string, seconds: string): string {
   // Without a verified backup, measure from the earliest process start in the window, so that
   // restarts do not postpone the alert.
   const started = `process_start_time_seconds${selector(params)}`;
-  const begin = `min(min_over_time(${started}[${windowHours}h]))`;
-  return `time() - (max(${verified}) or ${begin} or vector(0))`;
+  const begin = `min(min_over_time(${started}[${hours}h]))`;
+  const age = `time() - (max(${verified}) or ${begin} or vector(0))`;
+  return unlessIdle(params, `${age} > ${seconds}`, `${hours}h`);
 }
 
 function maintenance(params: AlertParams): Alert[] {
@@ -268,7 +280,7 @@ function maintenance(params: AlertParams): Alert[] {
       runbook: 'backup-not-verified',
       severity: 'critical',
       for: '15m',
-      expr: `${backupAge(params, verified, params.backupHours)} > ${params.backupSeconds}`,
+      expr: overdue(params, verified, params.backupHours, params.backupSeconds),
       summary: `No backup has been verified in the last ${params.backupHours} hours.`,
     },
     {
@@ -277,7 +289,7 @@ function maintenance(params: AlertParams): Alert[] {
       runbook: 'secondary-backup-not-verified',
       severity: 'warning',
       for: '15m',
-      expr: `${backupAge(params, secondary, params.secondaryHours)} > ${params.secondarySeconds}`,
+      expr: overdue(params, secondary, params.secondaryHours, params.secondarySeconds),
       summary: `No secondary backup has been verified in the last ${params.secondaryHours} hours.`,
     },
   ];
@@ -287,18 +299,36 @@ function maintenance(params: AlertParams): Alert[] {
 function archiveLag(params: AlertParams): Alert {
   const lag = `binnacle_archive_lag_seconds${selector(params)}`;
   const reported = `binnacle_archive_last_report_timestamp_seconds${selector(params)}`;
+  const causes = [
+    `max(${lag}) > ${ARCHIVE_LAG_SECONDS}`,
+    `time() - max(${reported}) > ${ARCHIVE_SILENCE_SECONDS}`,
+    `absent(${lag})`,
+  ];
   return {
     alert: 'BinnacleArchiveLag',
     needs: 'archive',
     runbook: 'archive-lag',
     severity: 'critical',
     for: '5m',
-    expr: [
-      `max(${lag}) > ${ARCHIVE_LAG_SECONDS}`,
-      `time() - max(${reported}) > ${ARCHIVE_SILENCE_SECONDS}`,
-      `absent(${lag})`,
-    ].join(' or '),
+    expr: unlessIdle(params, causes.join(' or '), '5m'),
     summary: 'Continuous archiving is behind or has stopped: recent writes cannot be restored.',
+  };
+}
+
+function standbyBehind(params: AlertParams): Alert {
+  const worst = (metric: string) => `max(binnacle_standby_${metric}${selector(params)})`;
+  return {
+    alert: 'BinnacleStandbyBehind',
+    needs: 'standby',
+    runbook: 'standby-behind',
+    severity: 'warning',
+    for: '5m',
+    expr: [
+      `${worst('lag_seconds')} > ${STANDBY_LAG_SECONDS}`,
+      ...['stalled', 'source_silent', 'destination_silent'].map((one) => `${worst(one)} == 1`),
+    ].join(' or '),
+    summary:
+      'The standby lags, cannot follow its source, or gets no new data from it: a forced promotion would lose writes.',
   };
 }
 
@@ -330,6 +360,7 @@ export function alertsIn(params: AlertParams): Alert[] {
     ...memory(params),
     ...maintenance(params),
     archiveLag(params),
+    standbyBehind(params),
     notConverged(params),
   ];
 }
@@ -360,6 +391,7 @@ export function alertsOf({ config, namespace }: ClusterSetup): Alert[] {
     backup: backup.enabled && backup.verify,
     secondary: hasSecondary(backup) && backup.verify,
     archive: backup.continuous,
+    standby: hasStandby(config),
   };
   return alertsIn(params).filter(({ needs }) => needs === undefined || isOn[needs]);
 }

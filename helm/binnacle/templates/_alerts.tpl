@@ -21,6 +21,7 @@
 {{- $off = append $off "secondary" }}
 {{- end }}
 {{- if not .Values.backup.continuous }}{{ $off = append $off "archive" }}{{ end }}
+{{- if not (include "binnacle.hasStandby" .) }}{{ $off = append $off "standby" }}{{ end }}
 {{- $found := list }}
 {{- range fromJsonArray $text }}
 {{- if not (has .needs $off) }}{{ $found = append $found . }}{{ end }}

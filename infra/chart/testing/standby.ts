@@ -19,6 +19,7 @@ export const STANDBY: readonly ClusterConfigInput[] = [
     backup: { ...archived, encryption: { secret: 'own-key' } },
     standby: { from: { destination: { kind: 'backup' }, cluster: 'east/db' }, promote: 'planned' },
     networkPolicy: { enabled: true, defaultDeny: true },
+    monitoring: { scrapedOtherwise: true },
     extraEnv: [{ name: 'AWS_ACCESS_KEY_ID', value: 'replaced' }],
   },
   {

@@ -29,7 +29,7 @@ export function standbyFindings(seen: Observation): Finding[] {
     ...down.map(({ endpoint, error = 'no response' }): Finding => ({
       severity: 'warning',
       what: `${endpoint}, a member of the standby, is unreachable: ${error}`,
-      advice: 'check that it is running; a promotion needs a majority of the members',
+      advice: 'check that it is running; a promotion takes longer without it',
     })),
     ...handshakeFindings(seen),
     ...certificateFindings(seen),
