@@ -57,6 +57,8 @@ export const FULL_RUN_FILES = [
   'test/integration/pods/orders',
   'test/integration/pods/space',
   'test/integration/process/tools',
+  'test/integration/standby-clients/credentials',
+  'test/integration/standby-clients/go',
   'test/integration/tls/certificate-parity',
   'test/integration/tls/rotation',
 ].map((name) => `${name}.integration.test.ts`);

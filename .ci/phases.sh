@@ -229,6 +229,7 @@ phase_kubernetes() {
   step "$node" test/kubernetes/placement.ts || status=1
   step "$node" test/kubernetes/encryption-at-rest.ts || status=1
   step "$node" test/kubernetes/shared-store.ts || status=1
+  step "$node" test/kubernetes/planned-move.ts || status=1
   step .ci/with-tools "$node" test/kubernetes/run.ts || status=1
   step npm run --silent test:e2e -- --all e2e/issuers || status=1
   return "$status"

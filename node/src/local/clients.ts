@@ -59,7 +59,10 @@ export class LocalClients {
   /** Starts a pass if the configuration has changed or one is due. Never rejects. */
   poll(config: ClusterConfig, cluster: ClusterState, isStandby = false): Promise<void> {
     if (this.running !== undefined) return this.running;
-    if (isStandby !== this.isStandby) this.refresh();
+    if (isStandby !== this.isStandby) {
+      this.synced = undefined;
+      this.refresh();
+    }
     this.isStandby = isStandby;
     if (config === this.config && Date.now() < this.nextMs) return Promise.resolve();
     if (config !== this.config) for (const text of clientWarnings(config)) this.notices.warn(text);

@@ -3,7 +3,8 @@
  * Both use etcd's Go client.
  */
 import { join } from 'node:path';
-import { cacheDirectory, conformanceDirectory, oracle, serverBinary } from '../../support/paths.ts';
+import { buildLoad, loadBinary } from '../../support/load.ts';
+import { conformanceDirectory, oracle, serverBinary } from '../../support/paths.ts';
 import { Background, run } from '../../support/process.ts';
 import { endedChildrenCpuUs, snapshot } from './measure.ts';
 import type { Cluster, Sample, Server } from './workload.ts';
@@ -21,7 +22,7 @@ export const LONG_TIMEOUT_MS = 20 * 60_000;
  */
 const STEADY_FROM = 0.1;
 const STEADY_UNTIL = 0.6;
-export const loadBinary = join(cacheDirectory, 'bin', 'load');
+export { loadBinary };
 
 export function binaryOf(server: Server): string {
   return server === 'ours' ? serverBinary : oracle('etcd');
@@ -33,13 +34,7 @@ export async function buildGenerators(otherOracles: readonly string[] = []): Pro
   const oracles = ['etcd', 'etcdctl', 'benchmark', ...otherOracles];
   const built = await run(join(conformanceDirectory, 'build-oracles.sh'), oracles, options);
   if (built.code !== 0) throw new Error(`could not build ${oracles.join(', ')}`);
-  const directory = join(import.meta.dirname, '../load');
-  const words = ['build', '-C', directory, '-mod=readonly', '-trimpath', '-buildvcs=false'];
-  const own = await run('go', [...words, '-o', loadBinary, '.'], {
-    ...options,
-    env: { CGO_ENABLED: '0', GOWORK: 'off', GOFLAGS: '' },
-  });
-  if (own.code !== 0) throw new Error('test/bench/load could not be built');
+  await buildLoad();
 }
 
 /** One connection per ten clients, as in etcd's performance documentation. */
