@@ -6,10 +6,11 @@ import { statusOf } from '../client/errors.ts';
 import type { Client } from '../client/index.ts';
 import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import type { OriginResponse } from '../wire/gen/archive.ts';
+import { parsePromotion } from './archive/promotions.ts';
 import { loadArchive } from './archive/catalog.ts';
 import { acceptanceOf, type Catalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
-import { unlessImmutable } from './errors.ts';
+import { BackupError, unlessImmutable } from './errors.ts';
 import { Lineages, type Identity, type Instance } from './lineage.ts';
 import { isHashConclusive, type Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';
@@ -45,15 +46,18 @@ export async function identify(
   const member = mostCurrent(await surveyMembers(client));
   // Without it, a link can only be missing, and the next backup adds it.
   const origin = await originOf(client, member).catch(() => undefined);
+  rejectSteppedDown(origin);
   const clusterId = formatId(member.status.header.clusterId);
   const known = new Lineages(catalog, owner);
   const { same, copied } = await compare(client, member, known);
   const isTaken = known.instances.some(({ id }) => id === clusterId);
+  const promotedFrom = origin?.promotion && parsePromotion(origin.promotion).sourceId;
   const found = {
     clusterId,
     instance: same?.id ?? (isTaken ? `${clusterId}-${randomBytes(3).toString('hex')}` : clusterId),
     follows: accepts ? known.instances.map(({ id }) => id) : copied.map(({ id }) => id),
     formerMembers: origin?.formerMembers ?? [],
+    ...(promotedFrom && { promotedFrom }),
     ...(same && { since: new Date(same.sinceMs).toISOString() }),
   };
   const lineages = new Lineages(catalog, owner, found);
@@ -69,6 +73,18 @@ export async function identify(
     isEmpty: member.status.header.revision <= 1,
     isAuthEnabled: origin?.isAuthEnabled,
   };
+}
+
+/**
+ * Such a cluster rejects reads with an error that the client would retry for ever.
+ * @throws BackupError Refused
+ */
+export function rejectSteppedDown(origin: OriginResponse | undefined): void {
+  if (!origin?.steppedDownFor) return;
+  throw new BackupError(
+    'Refused',
+    `the cluster has stepped down for ${origin.steppedDownFor}, so it can be neither backed up nor restored. Its archive has all of its writes. Use its successor, or see docs/tasks/standby.md`,
+  );
 }
 
 /** The leader, if there is one. */

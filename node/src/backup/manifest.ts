@@ -64,6 +64,8 @@ export interface Lineage {
   readonly follows: readonly string[];
   /** The members that had this data before it was restored. */
   readonly formerMembers?: readonly string[];
+  /** The ID of the cluster whose standby this one was. */
+  readonly promotedFrom?: string;
   /** When the instance was first backed up, in ISO 8601. The first backup does not have it. */
   readonly since?: string;
 }
@@ -200,6 +202,7 @@ const essentials = z.object({
       instance: z.string(),
       follows: z.array(z.string()),
       formerMembers: z.array(z.string()).optional(),
+      promotedFrom: z.string().optional(),
       since: z.iso.datetime().optional(),
     })
     .optional(),

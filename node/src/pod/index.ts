@@ -2,5 +2,4 @@
 // automatically.
 export { PodMember } from './pod-member.ts';
 export { ownerOf } from './copied-data.ts';
-export type { MemberInstance } from './member-instance.ts';
 export type { StandbyDeps, StandbyRoles } from './standby-pod.ts';

@@ -10,8 +10,9 @@ import {
   type Owner,
 } from '../backup/index.ts';
 import { newerUnderOtherName } from '../backup/catalog.ts';
-import { identifyCluster } from '../backup/identify.ts';
+import { identifyCluster, rejectSteppedDown } from '../backup/identify.ts';
 import type { Identity } from '../backup/lineage.ts';
+import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import { restoreOverCluster } from './in-place/over-cluster.ts';
 import { restoreNewCluster } from './new-cluster/new-cluster.ts';
 import { findRestorePoint, scopeOf, type RestorePoint } from './point-in-time/restore-point.ts';
@@ -20,9 +21,12 @@ import { rejectSkippedWrites } from './point-in-time/unverified.ts';
 import { restorePrefix } from './prefix/restore-prefix.ts';
 import type { Operator, Outcome, RestoreRequest } from './request.ts';
 
+const ORIGIN_TIMEOUT_MS = 1_000;
+
 /** @throws BackupError, ConfigError, Error */
 export async function restore(request: RestoreRequest, operator: Operator): Promise<Outcome> {
   const { source, choice, target, isPlanOnly } = request;
+  if (target.kind !== 'new-cluster') await requireServing(target.access);
   const catalog = await loadArchive(source.destination, scopeOf(choice));
   const owner = choice.owner ?? defaultOwner(request, catalog);
   const owned = { ...choice, owner, running: await runningCluster(request, catalog, owner) };
@@ -31,6 +35,14 @@ export async function restore(request: RestoreRequest, operator: Operator): Prom
   if (target.kind === 'new-cluster') return restoreNewCluster(selected, target);
   if (target.kind === 'prefix') return restorePrefix(selected, target, owned);
   return restoreOverCluster(selected, target);
+}
+
+/** The later steps report a cluster that is unreachable. */
+async function requireServing(access: ClusterAccess): Promise<void> {
+  using client = openClient(access);
+  rejectSteppedDown(
+    await client.archive.origin({ timeoutMs: ORIGIN_TIMEOUT_MS }).catch(() => undefined),
+  );
 }
 
 /** Undefined if the operator has named what to restore, or the target has no data to compare. */

@@ -143,7 +143,7 @@ export class Archiver {
     if (progress === 'broken' || progress === 'unstamped') writer.isStale = true;
     if (writer.isStale) return true;
     await this.report(writer);
-    writer.maintain();
+    writer.maintain(this.succession?.hasSteppedDown !== true);
     const { archivedIndex, archivedMs } = writer.progress;
     this.succession?.maintain(archivedIndex, archivedMs > 0 && progress === 'current');
     return progress === 'current';

@@ -12,13 +12,15 @@ const BUSY_INTERVAL_MS = 5_000;
 const IDLE_INTERVAL_MS = 5 * 60_000;
 
 export class Succession {
+  /** As of the last check. */
+  hasSteppedDown = false;
   private readonly context: ArchiveContext;
   private readonly wake: () => void;
   private readonly promotions = new Promotions();
   private readonly checking: Job;
   private readonly steppingDown: Job;
   private checked = { atMs: -Infinity, index: 0 };
-  private hasSteppedDown = false;
+  private isRequested = false;
 
   /** @param wake makes the archiver upload at once */
   constructor(context: ArchiveContext, wake: () => void) {
@@ -42,7 +44,7 @@ export class Succession {
     if (clock.monotonicMs() >= this.checked.atMs + intervalMs)
       this.checking.start(() => this.check(index ?? 0));
     const successor = settings.stepDownFor;
-    if (successor !== undefined && isRestorable && !this.hasSteppedDown)
+    if (successor !== undefined && isRestorable && !this.isRequested)
       this.steppingDown.start(() => this.stepDownFor(successor));
   }
 
@@ -52,12 +54,13 @@ export class Succession {
     if (before === '') await this.stepDown(successor, false);
     else if (before !== successor)
       throw new Error(`the cluster has already stepped down for ${before}, which is final`);
-    this.hasSteppedDown = true;
+    this.isRequested = true;
   }
 
   private async stepDown(successor: string, isSuperseded: boolean): Promise<void> {
     const { source, note, clock } = this.context;
     await source.stepDown({ successor, isSuperseded });
+    this.hasSteppedDown = true;
     note(
       isSuperseded
         ? `the cluster has stopped serving, because ${successor} was promoted in its place`
@@ -72,6 +75,7 @@ export class Succession {
     const atMs = clock.monotonicMs();
     const found = await this.promotions.list(destination);
     const { header, formerMembers, steppedDownFor, promotion } = await source.origin();
+    this.hasSteppedDown ||= steppedDownFor !== '';
     const own = promotion === '' ? undefined : parsePromotion(promotion);
     const name = ownerText(owner);
     if (own?.cluster === name && !found.some(({ id }) => id === own.id))

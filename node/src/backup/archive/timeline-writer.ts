@@ -104,10 +104,14 @@ export class TimelineWriter {
     return [checking, base.error, replaced].filter(Boolean).join('; ');
   }
 
-  /** Starts the background work that is due. */
-  maintain(): void {
+  /**
+   * Starts the background work that is due.
+   * @param canCopy false after a step-down, when the data no longer changes
+   */
+  maintain(canCopy: boolean): void {
     const { settings } = this.context;
-    if (this.isBaseDue()) this.jobs.base.start(() => this.takeBase().then(() => {}));
+    if (!canCopy) this.jobs.base.error = '';
+    else if (this.isBaseDue()) this.jobs.base.start(() => this.takeBase().then(() => {}));
     const group = nextGroup(this.unmerged, settings.mergeCount);
     if (group !== undefined) this.jobs.merge.start(() => this.merge(group));
     this.tend();

@@ -26,6 +26,8 @@ const CHECK_INTERVAL_MS = 10_000;
 const WAITING_INTERVAL_MS = 1_000;
 /** A base backup that could not be restored is tried again after this long. */
 const BASE_RETRY_MS = 5 * 60_000;
+/** A destination may list a segment late, or fail a request. That is not worth a report. */
+const PROBLEM_GRACE_MS = 10_000;
 const TRANSIENT_ERRORS = ['Destination', 'NotFound', 'Interrupted', 'Key'] as const;
 /** An idle source archives a timestamp well within this time. */
 const SOURCE_SILENCE_MS = 1.4 * IDLE_TIMESTAMP_MS;
@@ -57,6 +59,9 @@ export class Follower {
   private obstacle: { readonly problem: string; readonly sinceMs?: number } | undefined;
   private failedBase = { name: '', untilMs: 0 };
   private restoring = '';
+  /** When the copy last advanced or was current. */
+  private workedAtMs = -Infinity;
+  private reported = '';
 
   constructor(place: Place, source: StandbySource) {
     this.place = place;
@@ -87,7 +92,7 @@ export class Follower {
       isSourceSilent: isCurrent && !stepDown && nowMs - completeUntilMs > SOURCE_SILENCE_MS,
       isDestinationSilent,
       steppedDownFor: stepDown?.successor ?? '',
-      problem: this.restoring || this.problem,
+      problem: this.restoring || this.reported,
     };
   }
 
@@ -131,7 +136,7 @@ export class Follower {
    */
   async step(isFinal = false, limitIndex = Infinity): Promise<void> {
     const { world, logger } = this.place;
-    const before = this.problem;
+    const before = this.held?.origin.point.id;
     try {
       await this.open();
       const source = {
@@ -149,9 +154,17 @@ export class Follower {
       this.problem = messageOf(error);
       if (!isBackupError(error)) await this.reset(error).catch(() => {});
     }
-    if (this.problem === before) return;
-    if (this.problem === '') logger.info('the standby is current again');
-    else logger.warn('the standby is not current', { reason: this.problem });
+    const nowMs = world.clock.monotonicMs();
+    const hasAdvanced = this.held?.origin.point.id !== before && this.obstacle === undefined;
+    if (this.problem === '' || hasAdvanced) this.workedAtMs = nowMs;
+    this.report(nowMs - this.workedAtMs < PROBLEM_GRACE_MS ? '' : this.problem);
+  }
+
+  private report(problem: string): void {
+    if (problem === this.reported) return;
+    this.reported = problem;
+    if (problem === '') this.place.logger.info('the standby is current again');
+    else this.place.logger.warn('the standby is not current', { reason: problem });
   }
 
   /** After a disk error, only the last commit is known to be intact. */

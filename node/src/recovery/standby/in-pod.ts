@@ -2,7 +2,6 @@
 // identity of the promoted data are one write.
 import {
   NEW_PRIMARY,
-  formatId,
   parseId,
   present,
   type Promotion,
@@ -21,16 +20,10 @@ import {
   type DataMark,
   type KitStandbySource,
 } from '../../kubernetes/index.ts';
-import {
-  ownerOf,
-  type MemberInstance,
-  type StandbyDeps,
-  type StandbyRoles,
-} from '../../pod/index.ts';
-import { formerMembers, promotionIn, stepDownAsSuperseded } from '../../server/index.ts';
+import { ownerOf, type StandbyDeps, type StandbyRoles } from '../../pod/index.ts';
 import type { StandbySource } from './follower.ts';
 import { openSource } from './open-source.ts';
-import { PrimaryWatch, type Primary } from './primary-watch.ts';
+import { PrimaryWatch, primaryOf } from './primary-watch.ts';
 import type { StandbySettings } from './role.ts';
 import type { Site } from './site.ts';
 import { StandbyMember } from './standby-member.ts';
@@ -57,7 +50,10 @@ export async function standbyRoles(deps: StandbyDeps): Promise<StandbyRoles> {
       };
     },
     watcher: (instance) =>
-      new PrimaryWatch(siteOf(deps, source, { data: instance.data }), primaryOf(instance)),
+      new PrimaryWatch(
+        siteOf(deps, source, { data: instance.data }),
+        primaryOf(instance.member, () => instance.isArchived),
+      ),
   };
 }
 
@@ -137,24 +133,5 @@ async function settingsOf({ api, pods, configNow }: StandbyDeps): Promise<Standb
     members: Object.fromEntries(
       ordinals.map((one) => [pods.nameOf(one), pods.peerUrlOf(one, scheme)]),
     ),
-  };
-}
-
-function primaryOf(instance: MemberInstance): Primary {
-  const { member } = instance;
-  return {
-    facts() {
-      const meta = member.state.backend.bucket('meta');
-      return Promise.resolve({
-        clusterId: formatId(member.membership.clusterId),
-        formerMembers: formerMembers(meta),
-        promotion: promotionIn(meta),
-        hasSteppedDown: member.state.stepDown.current !== undefined,
-        isLeader: member.isLeader,
-      });
-    },
-    stepDown: (successor) =>
-      stepDownAsSuperseded(member, successor).then(() => member.commitBackend()),
-    isArchived: () => Promise.resolve(instance.isArchived),
   };
 }

@@ -2,6 +2,7 @@
 // when its source has replaced it, or when a forced promotion undoes its step-down.
 import {
   backoffDelayMs,
+  formatId,
   messageOf,
   pause,
   waitAtMost,
@@ -10,6 +11,12 @@ import {
 } from '../../base/index.ts';
 import { Promotions, announce, supersedingOf } from '../../backup/archive/promotions.ts';
 import { ownerText } from '../../backup/owner.ts';
+import {
+  formerMembers,
+  promotionIn,
+  stepDownAsSuperseded,
+  type Member,
+} from '../../server/index.ts';
 import { asStandby, isForcedDue, withRequestUsed } from './role.ts';
 import type { Site } from './site.ts';
 
@@ -35,6 +42,25 @@ export interface Primary {
   /** Resolves once the member's database has the entry. */
   stepDown(successor: string): Promise<void>;
   isArchived(): Promise<boolean>;
+}
+
+/** For a member in this process. */
+export function primaryOf(member: Member, isArchived: () => boolean): Primary {
+  return {
+    facts() {
+      const meta = member.state.backend.bucket('meta');
+      return Promise.resolve({
+        clusterId: formatId(member.membership.clusterId),
+        formerMembers: formerMembers(meta),
+        promotion: promotionIn(meta),
+        hasSteppedDown: member.state.stepDown.current !== undefined,
+        isLeader: member.isLeader,
+      });
+    },
+    stepDown: (successor) =>
+      stepDownAsSuperseded(member, successor).then(() => member.commitBackend()),
+    isArchived: () => Promise.resolve(isArchived()),
+  };
 }
 
 export class PrimaryWatch {

@@ -177,15 +177,15 @@ export class StandbyMember {
 
   /** Why the copy is not at a step-down that promotes this cluster; empty if it is. */
   private plannedObstacle(): string {
-    const { stepDown, announced = [], progress } = this.follower ?? {};
+    const { stepDown, announced = [], problem = '' } = this.follower ?? {};
     const { cluster } = this.site;
-    if (stepDown === undefined || progress === undefined) return 'the source has not stepped down';
+    if (stepDown === undefined) return 'the source has not stepped down';
     if (stepDown.isSuperseded) return `the source was replaced by ${stepDown.successor}`;
     if (stepDown.successor !== cluster) return `this standby is ${cluster}, and is not promoted`;
     const isUsed =
       this.lastPromotion?.position.contentId === stepDown.id ||
       announced.some(({ sourceId }) => sourceId === this.follower?.sourceId);
-    return isUsed ? 'a cluster has already been promoted at that step-down' : progress.problem;
+    return isUsed ? 'a cluster has already been promoted at that step-down' : problem;
   }
 
   private async agree(state: StandbyState, settings: StandbySettings): Promise<void> {

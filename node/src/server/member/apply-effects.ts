@@ -1,6 +1,6 @@
 // What the rest of a member does when its state machine has applied an entry.
 import { confStateOf, type Applied } from '../../apply/index.ts';
-import { EtcdError } from '../../base/index.ts';
+import { EtcdError, type Listeners, type StepDown } from '../../base/index.ts';
 import type { Timekeeper } from '../../lease/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import type { ConfState } from '../../wire/gen/raft.ts';
@@ -25,6 +25,7 @@ interface AffectedMember {
   readonly reconfiguration: Reconfiguration;
   readonly timekeeper: Timekeeper;
   readonly memory: MemoryGuard;
+  readonly onStepDown: Listeners<StepDown>;
   raiseNoSpace(): Promise<void>;
 }
 
@@ -97,10 +98,12 @@ export class ApplyEffects implements StateEvents {
   }
 
   progressed(): void {
-    if (!this.hasSteppedDown && this.deps.state.stepDown.current !== undefined) {
+    const stepDown = this.deps.state.stepDown.current;
+    if (stepDown !== undefined && !this.hasSteppedDown) {
       this.hasSteppedDown = true;
       // A read that waits for this entry may have begun after a write to the successor.
       this.member.reads.abandon(neverSent(), () => true);
+      this.member.onStepDown.emit(stepDown);
     }
     this.member.reads.onApplied();
     this.member.applyWait.onApplied(this.deps.state.appliedIndex);

@@ -3,6 +3,8 @@
 import { createHash } from 'node:crypto';
 import {
   EtcdError,
+  Listeners,
+  type StepDown,
   resourceShares,
   type CallContext,
   type Logger,
@@ -95,6 +97,7 @@ export class Member implements MemberApi {
   readonly snapshots: Snapshots;
   readonly leadership: Leadership;
   readonly preferredLeader: PreferredLeader = new PreferredLeader(this);
+  readonly onStepDown = new Listeners<StepDown>();
   private readonly effects: ApplyEffects;
 
   // Failure detection.

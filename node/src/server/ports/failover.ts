@@ -9,6 +9,7 @@ import {
   pause,
   withoutPort,
   type CallContext,
+  type StepDown,
 } from '../../base/index.ts';
 import { isReadOnly, isSerializable } from '../../apply/index.ts';
 import {
@@ -24,7 +25,7 @@ import type { Member } from '../member/member.ts';
 import { neverSent } from '../member/proposals.ts';
 import { comesBack, knownClientOf } from './known-clients.ts';
 import { Returns } from './returns.ts';
-import { rejectAfterStepDown, belongsToSuccessor } from './stepped-down.ts';
+import { SteppedDown, belongsToSuccessor } from './stepped-down.ts';
 
 /** etcd ends streams with "no leader" after this long without one. */
 const NO_LEADER_ELECTIONS = 3;
@@ -55,10 +56,10 @@ export class Failover {
   reconnect: ((remoteAddresses: ReadonlySet<string>) => void) | undefined = undefined;
   /** Closes the current connections, which ends the calls that wait for a lock or an election. */
   disconnect: (() => void) | undefined = undefined;
-  private hasSteppedDown = false;
   private readonly member: Member;
   private readonly streams = new Map<CallContext, (error: Error) => void>();
   private readonly returns: Returns;
+  private readonly steppedDown: SteppedDown;
   /** The clients whose streams were ended, until the member serves and has a leader again. */
   private readonly moved = new Set<string>();
   private leaderlessMs = 0;
@@ -66,15 +67,17 @@ export class Failover {
   constructor(member: Member) {
     this.member = member;
     this.returns = new Returns(member.world.clock);
+    this.steppedDown = new SteppedDown(member.world.clock);
     member.progress.onUpdate.add(() => this.onBeat(member.progress.redirectReason));
+    member.onStepDown.add((stepDown) => member.world.clock.soon(() => this.onStepDown(stepDown)));
   }
 
   /** Wraps a method. This must run before the check for a leader. */
   intercept(method: Registration): Registration {
     return interceptMethod(method, (call, request) => {
-      const { state, progress, world } = this.member;
+      const { state, progress } = this.member;
       if (state.stepDown.current !== undefined && belongsToSuccessor(call))
-        return rejectAfterStepDown({ ...world, returns: this.returns }, method, call, request);
+        return this.steppedDown.reject(method, call, request);
       const isWell = progress.obstacle === undefined && this.moved.size === 0;
       return isWell ? undefined : this.admit(method, call, request);
     });
@@ -169,7 +172,6 @@ export class Failover {
     const { leader, config, logger } = this.member;
     this.leaderlessMs = leader === NO_MEMBER ? this.leaderlessMs + config.heartbeatIntervalMs : 0;
     this.returns.forgetEnded();
-    this.noticeStepDown();
     if (reason === undefined && leader !== NO_MEMBER && this.moved.size > 0) this.moved.clear();
     if (reason === this.reason) return;
     this.reason = reason;
@@ -181,13 +183,8 @@ export class Failover {
     this.moveRunningCalls();
   }
 
-  private noticeStepDown(): void {
-    const { current } = this.member.state.stepDown;
-    if (current === undefined || this.hasSteppedDown) return;
-    this.hasSteppedDown = true;
-    this.member.logger.warn('the cluster has stepped down, and serves no clients', {
-      successor: current.successor,
-    });
+  private onStepDown({ successor }: StepDown): void {
+    this.member.logger.warn('the cluster has stepped down, and serves no clients', { successor });
     for (const end of this.streams.values()) end(neverSent());
     this.disconnect?.();
   }

@@ -6,7 +6,7 @@ import { encode } from '../../wire/index.ts';
 import { AuthService } from '../../wire/gen/rpc.ts';
 import { neverSent } from '../member/proposals.ts';
 import { comesBack, knownClientOf } from './known-clients.ts';
-import type { Returns } from './returns.ts';
+import { Returns } from './returns.ts';
 
 const DATA_SERVICES = /^\/(etcdserverpb\.(KV|Watch|Lease)\/|v3(lock|election)pb\.)/;
 /** A call that comes back more often has not found the successor. */
@@ -22,20 +22,34 @@ export const belongsToSuccessor = (call: CallContext): boolean =>
   DATA_SERVICES.test(call.path) ||
   (call.path === AuthService.authenticate.path && knownClientOf(call) !== 'binnacle');
 
-export async function rejectAfterStepDown(
-  { clock, returns }: { readonly clock: Clock; readonly returns: Returns },
-  { kind, method }: Registration,
-  call: CallContext,
-  request: unknown,
-): Promise<never> {
-  if (comesBack(call)) {
+export class SteppedDown {
+  private readonly clock: Clock;
+  private readonly returns: Returns;
+  private forgottenAtMs = 0;
+
+  constructor(clock: Clock) {
+    this.clock = clock;
+    this.returns = new Returns(clock);
+  }
+
+  async reject(
+    { kind, method }: Registration,
+    call: CallContext,
+    request: unknown,
+  ): Promise<never> {
+    if (!comesBack(call)) throw neverSent();
+    const nowMs = this.clock.monotonicMs();
+    if (nowMs - this.forgottenAtMs > REJECTION_DELAY_MS) {
+      this.forgottenAtMs = nowMs;
+      this.returns.forgetEnded();
+    }
     const content = kind === 'unary' ? crc32c(0, encode(method.request, request)) : '';
-    const attempts = returns.arrived(`${call.remoteAddress}${call.path} ${content}`);
+    const attempts = this.returns.arrived(`${call.remoteAddress}${call.path} ${content}`);
     if (attempts.count > PROMPT_REJECTIONS) {
       // The call may be held by each of the other members before it comes back.
-      attempts.endMs = clock.monotonicMs() + 5 * REJECTION_DELAY_MS;
-      await pause(clock, REJECTION_DELAY_MS);
+      attempts.endMs = nowMs + 5 * REJECTION_DELAY_MS;
+      await pause(this.clock, REJECTION_DELAY_MS);
     }
+    throw neverSent();
   }
-  throw neverSent();
 }
