@@ -101,3 +101,19 @@ test('backups of version 0.9 are one lineage, except those that it marked as unr
   expect(await keptBy(running)).toEqual([2, 3]);
   await expect(selected()).rejects.toThrow('unrelated');
 });
+
+test("a promoted cluster does not prune its source's backups under the same name", async () => {
+  const promoted = (hour: number, id: string, formerMembers: string[]) =>
+    unmarked(hour, id, {
+      lineage: { instance: id, follows: [], formerMembers, promotedFrom: 'b' },
+    });
+  const restored = promoted(4, 'd', ['member of c', 'member of b', 'member of a']);
+  const { keptBy, selected } = await site(
+    backup(0, 'a'),
+    backup(1, 'b', 'a'),
+    promoted(2, 'c', ['member of b', 'member of a']),
+    restored,
+  );
+  expect(await selected(identityOf(restored), new Date(dateOf(1)))).toBe(1);
+  expect(await keptBy(identityOf(restored))).toEqual([0, 1, 4]);
+});

@@ -88,6 +88,17 @@ export class Lineages {
     return [instance, ...earlier.filter((one) => isCertain(one) || isAlone(one))];
   }
 
+  /**
+   * Leaves out the cluster that `instance` was promoted from, and the earlier ones. They are here
+   * only if both sites have the same name and destination.
+   */
+  withoutSource(instances: readonly Instance[], { links }: Instance): Instance[] {
+    const source = instances.find(({ clusterId }) =>
+      links.some((one) => one.promotedFrom === clusterId),
+    );
+    return instances.filter((one) => source === undefined || this.precedes(source, one));
+  }
+
   /** The instances that no other one has succeeded. Empty ones count only if all are empty. */
   latest(among = this.instances): Instance[] {
     const stored = among.filter(({ backups }) => backups.length > 0);
@@ -177,7 +188,8 @@ export function deletable(catalog: Catalog, owner: Owner, running?: Identity): C
   const lineages = new Lineages(catalog, owner, running);
   const [own, ...others] = lineages.running ? [lineages.running] : lineages.latest();
   if (others.length > 0) return undefined;
-  return own === undefined ? catalog : lineages.narrowed(catalog, lineages.ancestryOf(own));
+  if (own === undefined) return catalog;
+  return lineages.narrowed(catalog, lineages.withoutSource(lineages.ancestryOf(own), own));
 }
 
 export interface LineageChoice {

@@ -44,12 +44,13 @@ export async function pruneArchive(
   const base = current && baseFor(current, tail.index);
   if (current === undefined || base === undefined) return false;
   const lineages = new Lineages(all, context.owner, identityOf(base));
-  const catalog = lineages.narrowed(all, lineages.lineageOf(lineages.running!));
+  const own = lineages.running!;
+  const catalog = lineages.narrowed(all, lineages.withoutSource(lineages.lineageOf(own), own));
   // Without a base backup, only its ID shows whose timeline it is.
   const timelines = ownTimelines(catalog, context).filter(
     ({ bases, cluster }) =>
       bases.length > 0 ||
-      lineages.unrelatedTo(lineages.running!).length === 0 ||
+      lineages.unrelatedTo(own).length === 0 ||
       cluster.id === current.cluster.id,
   );
   const { backups, storedAtMs } = catalog;
