@@ -3,6 +3,7 @@ import { formatId, hexFromBytes, present } from '../../../node/src/base/index.ts
 import { Archiver } from '../../../node/src/backup/archive/archiver.ts';
 import type { ArchiveSettings } from '../../../node/src/backup/archive/context.ts';
 import { ClusterSource, type MemberLink } from '../../../node/src/backup/archive/source.ts';
+import { seal, type SealingKey } from '../../../node/src/backup/encryption.ts';
 import { updateManifest } from '../../../node/src/backup/manifest-store.ts';
 import { BackupError, type Destination, type Manifest } from '../../../node/src/backup/index.ts';
 import { dataObject } from '../../../node/src/backup/manifest.ts';
@@ -21,7 +22,10 @@ const SURVEY = { timeoutMs: 1_000 };
 export interface ArchiverHostOptions extends SimClientParts {
   readonly scheduler: Scheduler;
   readonly random: SimRandom;
-  readonly bucket: SimBucket;
+  readonly bucket: Pick<SimBucket, 'connect'>;
+  /** Defaults to `shop`, whose backups record no lineage, as before 0.10. */
+  readonly clusterName?: string;
+  readonly key?: SealingKey | undefined;
   readonly settings: ArchiveSettings;
   readonly note: (line: string) => void;
   readonly onReport: (request: ArchiveReportRequest) => void;
@@ -51,12 +55,12 @@ export class ArchiverHost {
     const destination = bucket.connect(clock);
     void new Archiver({
       settings,
-      owner: { name: 'shop' },
+      owner: { name: this.options.clusterName ?? 'shop' },
       clock,
       random,
       source: new ClusterSource(() => within(clock, this.discover(clock))),
       destination,
-      key: () => Promise.resolve(undefined),
+      key: () => Promise.resolve(this.options.key),
       save: (memberIds) => this.save(clock, destination, memberIds),
       verify: undefined,
       note,
@@ -120,9 +124,32 @@ export class ArchiverHost {
     const template = manifestAt(new Date(clock.wallMs()).toISOString());
     const name = template.name.slice(0, -6) + hexFromBytes(this.options.random.bytes(3));
     const snapshot = { bytes: bytes.length, sha256: sha256Of(bytes) };
-    const data = { ...snapshot, object: dataObject(name, false) };
-    await destination.put(data.object, bytes);
+    const { key, clusterName } = this.options;
+    const stored = key ? await collected(seal(only(bytes), key, name)) : bytes;
+    const data = {
+      bytes: stored.length,
+      sha256: sha256Of(stored),
+      object: dataObject(name, !!key),
+    };
+    await destination.put(data.object, stored);
     const member = { id, name: host, role: 'follower' };
-    return updateManifest(destination, { ...template, name, data, snapshot, member });
+    const encryption = key ? ({ kind: 'AES-256-GCM-chunked', keyId: key.id } as const) : null;
+    const manifest = { ...template, name, data, snapshot, member, encryption };
+    if (clusterName === undefined) return updateManifest(destination, manifest);
+    const { header, formerMembers } = await link!.origin();
+    const instance = formatId(header?.clusterId ?? 0n);
+    const cluster = { name: clusterName, id: instance };
+    const lineage = { instance, follows: [], formerMembers };
+    return updateManifest(destination, { ...manifest, cluster, lineage });
   }
+}
+
+async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes;
+}
+
+async function collected(content: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  const pieces: Uint8Array[] = [];
+  for await (const piece of content) pieces.push(piece);
+  return Buffer.concat(pieces);
 }

@@ -17,12 +17,16 @@ import type { OperatorParts } from './operator.ts';
 
 const RETRY_MS = 300;
 
+type RestoreParts = Pick<OperatorParts, 'client' | 'cluster' | 'scheduler' | 'say' | 'eraBegan'> & {
+  readonly observer: Pick<OperatorParts['observer'], 'restored'>;
+};
+
 /**
  * Takes a snapshot, discards everything else, and starts a new cluster from it on the same
  * machines.
  */
 export async function restoreCluster(
-  parts: OperatorParts,
+  parts: RestoreParts,
   hosts: readonly Host[],
   revisionBump: number,
 ): Promise<void> {
@@ -62,7 +66,7 @@ interface Restoration {
   readonly revisionBump: number;
 }
 
-async function download({ client, cluster, scheduler }: OperatorParts): Promise<Uint8Array[]> {
+async function download({ client, cluster, scheduler }: RestoreParts): Promise<Uint8Array[]> {
   for (let tries = 0; ; tries++) {
     const serving = cluster.hosts.filter(({ process }) => process?.isServing === true);
     const host = serving[tries % Math.max(1, serving.length)];
@@ -79,7 +83,7 @@ async function download({ client, cluster, scheduler }: OperatorParts): Promise<
 }
 
 async function writeMember(
-  { scheduler }: OperatorParts,
+  { scheduler }: RestoreParts,
   host: Host,
   { snapshot, initialCluster, token, revisionBump }: Restoration,
 ): Promise<Era> {

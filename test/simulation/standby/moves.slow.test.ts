@@ -1,0 +1,177 @@
+// Moves between sites under faults. ledger.ts checks the invariants throughout, and each test checks
+// how its story ends. STANDBY_SEEDS=FIRST-LAST selects other schedules.
+import { describe, expect, test } from 'vitest';
+import { loadArchive } from '../../../node/src/backup/index.ts';
+import { restoreCluster } from '../faults/restore.ts';
+import { Schedule } from './schedule.ts';
+import { UNOBSERVED, type SimSite } from './site.ts';
+
+const [first = 1, last = first] = (
+  process.env['STANDBY_SEEDS'] ?? (process.env['REPETITIONS'] ? '1-100' : '1-4')
+)
+  .split('-')
+  .map(Number);
+const SEEDS = Array.from({ length: last - first + 1 }, (_, i) => first + i);
+
+/** The two settings arrive in either order, and one is rolled back and applied again. */
+async function move(run: Schedule, from: SimSite, to: SimSite) {
+  const { random } = run;
+  from.promote = 'none';
+  const steps = [() => from.stepDownFor(to.name), () => (to.promote = 'planned')];
+  to.stepDownFor(undefined);
+  for (const step of random.shuffled(steps)) {
+    step();
+    await run.wait(random.pick([0, 1_500, 5_000]));
+  }
+  to.promote = 'none';
+  await run.wait(random.pick([0, 500]));
+  to.promote = 'planned';
+  await run.untilServing(to);
+}
+
+const follows = (site: SimSite, source: SimSite, revision = 0) =>
+  site.pods.every(
+    ({ progress }) =>
+      progress?.source === source.name &&
+      /^$|was used before/.test(progress.problem) &&
+      progress.revision >= revision,
+  );
+const oldData = ({ pods }: SimSite) =>
+  pods.filter(({ host }) => host.disk.paths().some((path) => /old-.*\/snap\/db$/.test(path)));
+
+describe.each(SEEDS)('schedule %i', (seed) => {
+  test('a planned move and a move back lose nothing', async () => {
+    const run = new Schedule(seed);
+    const { east, west, north, ledger } = run;
+    await run.start();
+    await move(run, east, west);
+    // A rollback, which must change no role.
+    west.promote = 'none';
+    east.stepDownFor(undefined);
+    await run.until('east follows west', () => follows(east, west));
+    await move(run, west, east);
+
+    expect(ledger.lostAt(await run.settle(east))).toEqual([]);
+    expect(ledger.promotions.map(({ cluster, revisionBump }) => [cluster, revisionBump])).toEqual([
+      ['west', 0],
+      ['east', 0],
+    ]);
+    expect(north.state.role).toBe('standby');
+  });
+
+  test('a primary that was restored meanwhile moves with its restored data', async () => {
+    const run = new Schedule(seed);
+    const { east, west, ledger, scheduler } = run;
+    await run.start();
+    west.promote = 'planned';
+    ledger.isLossless = false;
+    run.lost.add(east);
+    for (const pod of east.pods) pod.host.disk.forgetCrash();
+    east.cluster.network.mendAll();
+    east.start();
+    let isRestored = false;
+    const eraBegan = () => {
+      east.kill();
+      isRestored = true;
+    };
+    const parts = { ...east, scheduler, observer: UNOBSERVED, say() {}, eraBegan };
+    void restoreCluster(parts, east.cluster.hosts, 1e9);
+    await run.until('east is restored', () => isRestored);
+    east.start();
+    run.lost.clear();
+    await run.untilServing(east);
+    await move(run, east, west);
+
+    const restored = ledger.writes.filter(({ revision }) => revision > 1e9);
+    expect(restored).not.toEqual([]);
+    expect(ledger.lostAt(await run.settle(west), restored)).toEqual([]);
+  });
+
+  test('a forced promotion keeps the furthest copy, and the former primary stops', async () => {
+    const run = new Schedule(seed);
+    const { east, west, ledger, random } = run;
+    await run.start();
+    await run.wait(random.between(0, 8_000));
+    ledger.isLossless = false;
+    east.isCutOff = !random.onceIn(3);
+    if (!east.isCutOff && random.onceIn(2)) run.lost.add(east);
+    if (run.lost.has(east)) east.kill();
+    const reported = west.pods.map(({ progress }) => progress?.revision ?? 0);
+    west.promote = 'forced';
+    west.requestId = '7';
+    await run.untilServing(west);
+    const { position, absent, revisionBump } = ledger.promotions[0]!;
+    const complete = ledger.writes.filter(({ revision }) => revision <= position.revision);
+    expect(revisionBump).toBeGreaterThanOrEqual(1e9);
+    // A crash can undo what a member had reported, but had not committed yet.
+    if (absent.length === 0)
+      expect(position.revision).toBeGreaterThanOrEqual(Math.min(...reported));
+
+    east.isCutOff = false;
+    run.lost.clear();
+    east.start();
+    await run.until('east follows west', () => follows(east, west, 1e9));
+    expect(oldData(east)).toHaveLength(3);
+
+    // West still has `forced` when it is replaced in turn, and later a rollback sets it again.
+    east.promote = 'forced';
+    await run.untilServing(east);
+    await run.until('west follows east', () => follows(west, east, 2e9));
+    for (const promote of ['none', 'forced'] as const) {
+      west.promote = promote;
+      await run.wait(10_000);
+    }
+    expect(ledger.promotions.map(({ cluster }) => cluster)).toEqual(['west', 'east']);
+    expect(ledger.lostAt(await run.settle(east), complete)).toEqual([]);
+  });
+
+  test('only a forced promotion undoes a step-down, and the standby then follows again', async () => {
+    const run = new Schedule(seed);
+    const { east, west, ledger } = run;
+    await run.start();
+    east.stepDownFor('west');
+    await run.until('west sees the step-down', () =>
+      west.pods.some(({ progress }) => progress?.steppedDownFor),
+    );
+    const steppedDownMs = run.scheduler.nowMs;
+    east.stepDownFor(undefined);
+    east.kill();
+    east.start();
+    await run.wait(10_000);
+    expect(ledger.writes.filter(({ startedMs }) => startedMs > steppedDownMs)).toEqual([]);
+
+    east.promote = 'forced';
+    await run.untilServing(east);
+    await run.until('west follows the new timeline', () => follows(west, east, 2e9));
+    west.promote = 'planned';
+    await run.wait(5_000);
+    expect(ledger.promotions.map(({ cluster }) => cluster)).toEqual(['east']);
+    expect(ledger.lostAt(await run.settle(east))).toEqual([]);
+  });
+});
+
+test('what a cut-off primary has accepted stays in its own timeline', async () => {
+  const run = new Schedule(1, { mayWriteToSource: true });
+  const { east, west, ledger } = run;
+  east.from = undefined;
+  await run.start(false);
+  ledger.isLossless = false;
+  east.isCutOff = true;
+  west.promote = 'forced';
+  await run.untilServing(west);
+  await run.untilServing(east);
+  east.isCutOff = false;
+  await run.until(
+    'east stops',
+    () => east.cluster.leader()?.process?.member?.state.stepDown.current !== undefined,
+  );
+  await run.wait(5_000);
+
+  const accepted = ledger.writes
+    .filter(({ revision }) => revision < 1e9)
+    .map(({ revision }) => revision);
+  const [timeline] = (await loadArchive(east.bucket.store)).timelines;
+  expect(Math.max(...accepted)).toBeGreaterThan(ledger.promotions[0]!.position.revision);
+  expect(timeline?.ranges.at(-1)?.to.revision).toBeGreaterThanOrEqual(Math.max(...accepted));
+  expect(run.north.state.role).toBe('standby');
+});
