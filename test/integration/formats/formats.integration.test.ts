@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { Client, optionsFromDirectory } from '../../../node/src/client/index.ts';
 import { RealDisk } from '../../../node/src/platform/index.ts';
+import { freePortRange } from '../../../node/src/platform/testing/ports.ts';
 import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { dataPaths } from '../../../node/src/server-flags/index.ts';
 import { interruptedJoin } from '../../../node/src/server/data-dir/joined-file.ts';
@@ -91,6 +92,34 @@ async function startsLocalCluster(format: number): Promise<void> {
   await expect(shop.get('/other')).rejects.toThrow('permission denied');
 }
 
+async function followsArchive(): Promise<void> {
+  const port = await freePortRange(2);
+  const from = {
+    destination: { kind: 'directory', path: '../archive' },
+    encryption: { keyFile: '../key' },
+  };
+  const local = { clientPort: port, peerPort: port + 1 };
+  const standby = { from, promote: 'forced' };
+  fs.mkdirSync(path('standby'));
+  const config = { members: 1, tls: { mode: 'plain' }, local, standby };
+  fs.writeFileSync(path('standby/cluster.yaml'), JSON.stringify(config));
+  await using stack = new AsyncDisposableStack();
+  stack.defer(async () => void (await succeed(['stop'], path('standby'))));
+  await succeed(['up', '--detach'], path('standby'));
+  await expect
+    .poll(() => fs.existsSync(path('standby/.binnacle/members/m1/member/lock')), {
+      timeout: 60_000,
+    })
+    .toBe(true);
+  using promoted = new Client({
+    endpoints: [`http://127.0.0.1:${port}`],
+    timeoutMs: 60_000,
+    ...ROOT,
+  });
+  const lines = await dump(promoted, `http://127.0.0.1:${port}`);
+  expect(restorable(lines)).toEqual(restorable(expected.archived!));
+}
+
 /** An upgrade can change only the image of an installed manifest. */
 async function acceptsStaticPod(): Promise<void> {
   const pod = parse(fs.readFileSync(path('pods/binnacle-backup.yaml'), 'utf8'));
@@ -123,6 +152,9 @@ describe.each(COMMITS.map((_, index) => index + 1))('format version %i', (format
   if (format >= SINCE.archive)
     test('the archive is restored', () =>
       expectRestored(['--from=archive', '--bump-revision=0'], expected.archived!));
+
+  if (format >= SINCE.archive && variants(COMMITS.toReversed()).includes(COMMITS[format - 1]!))
+    test('a standby follows the archive', followsArchive);
 
   if (format >= SINCE.staticPods) test('the flags of the static pod work', acceptsStaticPod);
 

@@ -1,0 +1,127 @@
+// Two local clusters with real processes, as an operator would use them.
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { Client } from '../../../node/src/client/index.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { createSites, move, startSites, untilServing, type Site } from '../../support/sites.ts';
+
+const TIMEOUT_MS = 300_000;
+
+const clientOf = (site: Site, timeoutMs = 30_000) =>
+  new Client({ ...site.credentials(), timeoutMs });
+
+/** As after a power failure: no process gets to finish. */
+function crash({ running }: Site): void {
+  for (const pid of [running.supervisorPid, ...Object.values(running.pids)])
+    process.kill(pid, 'SIGKILL');
+}
+
+const untilStatus = (site: Site, pattern: RegExp) =>
+  eventually(`the status of ${site.name} to match ${pattern}`, async () =>
+    pattern.test(await site.binnacle('status')),
+  );
+
+test(
+  'a move with compressed and encrypted backups survives crashes of both clusters',
+  async () => {
+    await using sites = await createSites({ members: 1, mode: 'plain' });
+    const { east, west } = sites;
+    const keyFile = join(east.directory, '../key');
+    fs.writeFileSync(keyFile, `${'ab'.repeat(32)}\n`);
+    for (const site of [east, west]) {
+      const { destination } = site.asSource as { destination: object };
+      site.write({
+        backup: { continuous: true, destination, compression: 'zstd', encryption: { keyFile } },
+      });
+    }
+    await startSites(sites);
+    using before = clientOf(east);
+    const lease = await before.leases.grant(600);
+    const { revision } = await before.put('held', 'yes', { lease: lease.id });
+    using ofStandby = clientOf(west, 1_000);
+    await expect(ofStandby.get('held', { serializable: true })).rejects.toThrow();
+
+    await east.edit({ standby: { stepDownFor: 'west' } });
+    await untilStatus(west, /the source has stepped down for west/);
+    east.write({ standby: {} });
+    for (const site of [east, west]) crash(site);
+    for (const site of [east, west]) await site.binnacle('up', '--detach');
+    using ofSteppedDown = clientOf(east, 1_000);
+    await expect(ofSteppedDown.put('late', '')).rejects.toThrow();
+    await expect(east.binnacle('restore', '--in-place', '--yes=east')).rejects.toThrow(
+      'stepped down',
+    );
+    await expect(east.binnacle('backup', 'save')).rejects.toThrow('stepped down');
+
+    west.write({ standby: { from: east.asSource, promote: 'planned' } });
+    await untilServing(west);
+    using after = clientOf(west);
+    expect((await after.put('next', '')).revision).toBe(revision + 1);
+    expect((await after.get('held'))?.lease).toBe(lease.id);
+    expect(fs.readdirSync(join(east.directory, '../archive-east')).join()).toContain(
+      '.snapshot.zst.sealed',
+    );
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a forced promotion stops the former primary, which keeps its writes and follows',
+  async () => {
+    await using sites = await createSites({ members: 1, mode: 'plain' });
+    const { east, west } = sites;
+    await startSites(sites);
+    // The standby loses its way to the archive.
+    const lost = { destination: { kind: 'directory', path: '../unmounted' }, cluster: 'east' };
+    await west.edit({ standby: { from: lost } });
+    using former = clientOf(east);
+    await former.put('only-in-east', '');
+    west.write({ standby: { from: lost, promote: 'forced' } });
+    await untilServing(west);
+    using promoted = clientOf(west);
+    expect(await promoted.get('only-in-east')).toBeUndefined();
+    expect((await promoted.put('only-in-west', '')).revision).toBeGreaterThan(1e9);
+    await expect(promoted.get('caught-up', { revision: 2 })).rejects.toThrow('compacted');
+    expect(await west.binnacle('status')).toMatch(/complete up to \d{4}-.*may have later writes/);
+
+    east.write({ standby: { from: west.asSource } });
+    await east.catchUpWith(west).catch(() => east.catchUpWith(west));
+    expect(await east.binnacle('backup', 'changes', '../archive-east', '--since=1h')).toContain(
+      'only-in-east',
+    );
+    expect(fs.readdirSync(east.path('members')).join()).toMatch(/m1\.old-/);
+
+    await move(west, east);
+    using back = clientOf(east);
+    expect(await back.get('only-in-west')).toBeDefined();
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a member without a copy joins the promoted cluster, and their data is equal',
+  async () => {
+    await using sites = await createSites({ members: 3, mode: 'plain' });
+    const { east, west } = sites;
+    east.write({ members: 1 });
+    await startSites(sites);
+    for (const site of [west, east]) await site.binnacle('stop');
+    fs.rmSync(west.path('members/m2.standby'), { recursive: true });
+    fs.renameSync(join(east.directory, '../archive-east'), join(east.directory, '../lost'));
+
+    west.write({ standby: { from: east.asSource, promote: 'forced' } });
+    await west.binnacle('up', '--detach');
+    await untilStatus(
+      west,
+      /3 of 3 members up[^]*m2 +follower[^]*m2 reported no copy[^]*cluster.yaml: applied/,
+    );
+    const hashes = (await west.binnacle('ctl', 'endpoint', 'hashkv', '--cluster'))
+      .trim()
+      .split('\n');
+    expect([hashes.length, new Set(hashes.map((line) => line.split(', ')[1])).size]).toEqual([
+      3, 1,
+    ]);
+  },
+  TIMEOUT_MS,
+);
