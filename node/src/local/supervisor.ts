@@ -6,6 +6,7 @@ import { commandLineFor } from '../platform/index.ts';
 import { hasStandby, type ClusterConfig } from '../cluster-config/index.ts';
 import { Archiver } from './archiver.ts';
 import { writeAuditPolicy } from './audit-policy.ts';
+import { awaitMembers } from './await-members.ts';
 import { LocalClients } from './clients.ts';
 import { ConfigWatch } from './config-watch.ts';
 import { memberFlags } from './member-flags.ts';
@@ -20,7 +21,7 @@ import { rotateOnce } from './rotation.ts';
 import { ARCHIVER, removeRun, writeRun, type ConfigStatus } from './run-file.ts';
 import { scaleOnce, type ScalingHost } from './scaling.ts';
 import type { LocalRole } from './standby.ts';
-import { isStandby, writeState, type ClusterState, type MemberState } from './state.ts';
+import { isStandby, type ClusterState, type MemberState } from './state.ts';
 import { refreshTrust } from './trust-bundle.ts';
 
 const CONFIG_INTERVAL_MS = 300;
@@ -29,8 +30,6 @@ const IDLE_SCALE_INTERVAL_MS = 10_000;
 const BUSY_SCALE_INTERVAL_MS = 250;
 const RETRY_INTERVAL_MS = 1000;
 const CERTIFICATE_INTERVAL_MS = 3600 * 1000;
-/** After this long, a quorum is enough to report the cluster as ready. */
-const STARTUP_WAIT_MS = 20_000;
 
 export interface SupervisorOptions {
   readonly paths: Paths;
@@ -48,6 +47,8 @@ export class Supervisor implements ScalingHost {
   config: ClusterConfig;
   /** False once .binnacle was deleted. A new one may belong to another supervisor. */
   hasDirectory = true;
+  /** False while the members' processes must not run, as on a standby. */
+  runsMembers = false;
   private readonly lock: Prepared['lock'];
   private readonly watch: ConfigWatch;
   private readonly archiver: Archiver;
@@ -58,8 +59,6 @@ export class Supervisor implements ScalingHost {
   private readonly stopping = new AbortController();
   private role: LocalRole | undefined;
   private roleEnded: Promise<void> | undefined;
-  /** False while the members' processes must not run, as on a standby. */
-  private runsMembers = false;
   /** What run.json contains, or undefined after a failed write. */
   private noted: string | undefined = '';
   private certificateWork: string | undefined = 'checking the certificates';
@@ -98,39 +97,8 @@ export class Supervisor implements ScalingHost {
     writeAuditPolicy(this.paths, this.config);
     await this.startRole();
     if (this.role === undefined) this.startMembers();
-    const awaited = this.state.members.filter((member) => member.phase === 'member');
-    const begun = Date.now();
-    const announced = new Set<string>();
-    let isStillOnTime = true;
-    while (!this.isStopping) {
-      if (!this.runsMembers) return true;
-      const views = await this.poll(false);
-      const serving = views.filter((view) => ['leader', 'follower', 'learner'].includes(view.role));
-      for (const view of serving) {
-        if (announced.has(view.name)) continue;
-        announced.add(view.name);
-        this.notices.done(`${view.name} is up (${view.role})`);
-      }
-      const missing = awaited.filter(({ name }) => !serving.some((view) => view.name === name));
-      const isAll = missing.length === 0;
-      if (isStillOnTime && !isAll && Date.now() - begun > STARTUP_WAIT_MS) {
-        isStillOnTime = false;
-        const names = missing.map(({ name }) => name).join(', ');
-        this.notices.warn(`not up after ${STARTUP_WAIT_MS / 1000} s: ${names}; see .binnacle/logs`);
-      }
-      // Use a leader as proof of quorum, because only the cluster knows its size.
-      const hasQuorum = serving.some((view) => view.role === 'leader');
-      if (isAll && !this.state.founded) {
-        this.state.founded = true;
-        writeState(this.paths, this.state);
-      }
-      if (isAll || (hasQuorum && Date.now() - begun > STARTUP_WAIT_MS)) {
-        await this.clients.poll(this.config, this.state);
-        return !this.isStopping;
-      }
-      await this.pause(200);
-    }
-    return false;
+    if (await awaitMembers(this)) await this.clients.poll(this.config, this.state);
+    return !this.isStopping;
   }
 
   /** Runs until `stop`. */
@@ -374,7 +342,7 @@ export class Supervisor implements ScalingHost {
     return true;
   }
 
-  private async pause(milliseconds: number): Promise<void> {
+  async pause(milliseconds: number): Promise<void> {
     await sleep(milliseconds, undefined, { signal: this.stopping.signal }).catch(() => undefined);
   }
 }
