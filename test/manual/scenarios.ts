@@ -9,6 +9,7 @@ import { corruption, diverged } from './local/damage.ts';
 import { backupNames, localCluster, quickStart } from './local/getting-started.ts';
 import { migration } from './local/migration.ts';
 import { compression, recovery, replacedCluster } from './local/recovery.ts';
+import { standby } from './local/standby.ts';
 
 /** These also run with the integration tests. */
 export const SAMPLE = [recovery(true)];
@@ -18,6 +19,7 @@ export const LOCAL = [
   recovery(false),
   quickStart,
   localCluster,
+  standby,
   backupNames,
   replacedCluster,
   compression,
