@@ -65,9 +65,9 @@ scenario('move to a standby, follow it, and move back', { all: ['helm'] }, (east
     await assertBackupSkipped(east, /no backup was taken: .*stepped down/);
     assert.match(await east.plugin('doctor'), /has stepped down/);
 
-    // Neither site may return to its earlier role.
-    await west.installer.run('rollback', 'binnacle', '1', ...HELM_WAIT);
-    await east.installer.run('rollback', 'binnacle', '1', ...HELM_WAIT);
+    // Revision 2 is from before the move. Neither site may return to its earlier role.
+    await west.installer.run('rollback', 'binnacle', '2', ...HELM_WAIT);
+    await east.installer.run('rollback', 'binnacle', '2', ...HELM_WAIT);
     await client.assertWrites(west);
     assert.match(await east.plugin('status'), /role +stepped down/);
 
@@ -115,8 +115,8 @@ scenario('force a promotion, and roll it back', { all: ['helm'] }, (east) =>
     await deploy(east, { standby: { promote: 'planned' } });
     await deploy(west, { standby: { promote: 'none', stepDownFor: nameOf(east) } });
     await untilFollows(west, east);
-    // Revision 2 has promote: forced, which must not make a second primary.
-    await west.installer.run('rollback', 'binnacle', '2', ...HELM_WAIT);
+    // Revision 3 has promote: forced, which must not make a second primary.
+    await west.installer.run('rollback', 'binnacle', '3', ...HELM_WAIT);
     await untilStatus(west, /role +standby/);
     await client.assertWrites(east);
     await assert.rejects(west.members.call((one) => one.put('late', ''), { timeoutMs: 15_000 }));
