@@ -94,6 +94,8 @@ scenario('move between two sites that name each other', { all: ['pulumi'] }, (ea
 scenario('force a promotion, and roll it back', { all: ['helm'] }, (east) =>
   withStandby(east, async (west) => {
     await using client = await new TwoSiteClient(east, west).start();
+    // Members resume with the template that they had, so the source must be set beforehand.
+    await east.change({ standby: following(west) });
     const archived = await east.members.revision();
     await untilArchived(east);
     await deploy(east, { stopped: true });
@@ -107,8 +109,8 @@ scenario('force a promotion, and roll it back', { all: ['helm'] }, (east) =>
     await client.assertWrites(west);
     await client.assertWatchCompacted();
 
-    // The former primary returns, learns of the promotion, and follows.
-    await deploy(east, { stopped: false, standby: following(west) });
+    // The former primary returns, and must learn of the promotion before it accepts a write.
+    await deploy(east, { stopped: false });
     await untilFollows(east, west);
     await client.assertWrites(west);
 
