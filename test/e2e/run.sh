@@ -14,8 +14,8 @@ for word; do
   esac
 done
 
-test/conformance/build-oracles.sh any-helm writer etcdctl etcd-last-release \
-  ${REPETITIONS:+helm4 argo versitygw}
+test/conformance/build-oracles.sh any-helm writer etcdctl etcd-last-release versitygw \
+  ${REPETITIONS:+helm4 argo}
 releases=$(grep -oE '[0-9a-f]{8}' test/e2e/cluster/releases.ts)
 [ -n "${REPETITIONS:-}" ] || releases=$(head -n 1 <<<"$releases")
 xargs -n 1 test/compat/install.sh <<<"$releases" >/dev/null
