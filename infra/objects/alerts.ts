@@ -2,39 +2,12 @@
 import { hasStandby, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';
 import { STALE_STATUS_MS } from '../../node/src/kubernetes/reconciler-status.ts';
+import { selector, type Alert, type AlertParams } from './alert.ts';
+import { backupAlerts } from './backup-alerts.ts';
 import type { AlertRule } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 
 type Tls = ClusterConfig['tls'];
-
-export interface Alert {
-  readonly alert: string;
-  /** File name in docs/alerts, without the extension. */
-  readonly runbook: string;
-  readonly severity: 'warning' | 'critical';
-  readonly for: string;
-  readonly expr: string;
-  readonly summary: string;
-  /** The alert exists only when this feature is enabled. */
-  readonly needs?: 'tls' | 'backup' | 'secondary' | 'archive' | 'standby';
-}
-
-/** Per-cluster values. Numbers are strings too, so that the chart can pass placeholders. */
-export interface AlertParams {
-  readonly namespace: string;
-  readonly name: string;
-  /**
-   * The configured count, used as a fallback. Members export the current count, which reflects
-   * `kubectl scale`.
-   */
-  readonly members: string;
-  readonly backupHours: string;
-  readonly backupSeconds: string;
-  readonly secondaryHours: string;
-  readonly secondarySeconds: string;
-  /** The remaining certificate lifetime that indicates a failed renewal. */
-  readonly certificateSeconds: string;
-}
 
 const NEAR_QUOTA = 0.8;
 const NEAR_MEMORY_LIMIT = 0.8;
@@ -44,29 +17,9 @@ const SLOW_FSYNC_SECONDS = 0.5;
 const LEADER_CHANGES = 4;
 /** A twelfth of this is one week. */
 const MAX_LIFETIME_DAYS = 84;
-/** Longer than the longest backup.archive.interval. */
-const ARCHIVE_LAG_SECONDS = 90;
-/** Followers learn of an idle archiver's report up to five minutes late. */
-const ARCHIVE_SILENCE_SECONDS = 600;
-/** The archiver uploads at least once a minute, and the standby reads it within seconds. */
-const STANDBY_LAG_SECONDS = 90;
 /** How long a rebuild is reported. */
 const REBUILD_SECONDS = 3_600;
 const VOLUME_LEFT = 0.1;
-
-/** The label selector for this cluster's series. */
-function selector({ namespace, name }: AlertParams): string {
-  return `{namespace="${namespace}",job="${name}"}`;
-}
-
-/**
- * A standby and a cluster that has stepped down write no backups and no archive.
- * @param window how long that still counts after a promotion
- */
-function unlessIdle(params: AlertParams, expr: string, window: string): string {
-  const lately = (metric: string) => `max_over_time(${metric}${selector(params)}[${window}])`;
-  return `(${expr}) unless on () (${lately('binnacle_standby_stalled')} or ${lately('binnacle_stepped_down')} == 1)`;
-}
 
 function leadership(params: AlertParams): Alert[] {
   const or = `or vector(${params.members}))`;
@@ -238,21 +191,9 @@ function memory(params: AlertParams): Alert[] {
   ];
 }
 
-/** @param verified the series with the time of the newest verified backup */
-function overdue(params: AlertParams, verified: string, hours: string, seconds: string): string {
-  // Without a verified backup, measure from the earliest process start in the window, so that
-  // restarts do not postpone the alert.
-  const started = `process_start_time_seconds${selector(params)}`;
-  const begin = `min(min_over_time(${started}[${hours}h]))`;
-  const age = `time() - (max(${verified}) or ${begin} or vector(0))`;
-  return unlessIdle(params, `${age} > ${seconds}`, `${hours}h`);
-}
-
-function maintenance(params: AlertParams): Alert[] {
-  const verified = `binnacle_backup_last_verified_timestamp_seconds${selector(params)}`;
+function certificates(params: AlertParams): Alert[] {
   const expiry = `binnacle_certificate_expiry_timestamp_seconds${selector(params)}`;
   const outdated = 'binnacle_certificate_outdated_client_expiry_timestamp_seconds';
-  const secondary = `binnacle_backup_secondary_last_verified_timestamp_seconds${selector(params)}`;
   return [
     {
       alert: 'BinnacleCertificateNearExpiry',
@@ -274,62 +215,7 @@ function maintenance(params: AlertParams): Alert[] {
       summary:
         'A client has not loaded its new certificate ({{ $labels.reason }}). `kubectl binnacle status` names it.',
     },
-    {
-      alert: 'BinnacleBackupNotVerified',
-      needs: 'backup',
-      runbook: 'backup-not-verified',
-      severity: 'critical',
-      for: '15m',
-      expr: overdue(params, verified, params.backupHours, params.backupSeconds),
-      summary: `No backup has been verified in the last ${params.backupHours} hours.`,
-    },
-    {
-      alert: 'BinnacleSecondaryBackupNotVerified',
-      needs: 'secondary',
-      runbook: 'secondary-backup-not-verified',
-      severity: 'warning',
-      for: '15m',
-      expr: overdue(params, secondary, params.secondaryHours, params.secondarySeconds),
-      summary: `No secondary backup has been verified in the last ${params.secondaryHours} hours.`,
-    },
   ];
-}
-
-/** Members report no lag at all until an archiver has reached them. */
-function archiveLag(params: AlertParams): Alert {
-  const lag = `binnacle_archive_lag_seconds${selector(params)}`;
-  const reported = `binnacle_archive_last_report_timestamp_seconds${selector(params)}`;
-  const causes = [
-    `max(${lag}) > ${ARCHIVE_LAG_SECONDS}`,
-    `time() - max(${reported}) > ${ARCHIVE_SILENCE_SECONDS}`,
-    `absent(${lag})`,
-  ];
-  return {
-    alert: 'BinnacleArchiveLag',
-    needs: 'archive',
-    runbook: 'archive-lag',
-    severity: 'critical',
-    for: '5m',
-    expr: unlessIdle(params, causes.join(' or '), '5m'),
-    summary: 'Continuous archiving is behind or has stopped: recent writes cannot be restored.',
-  };
-}
-
-function standbyBehind(params: AlertParams): Alert {
-  const worst = (metric: string) => `max(binnacle_standby_${metric}${selector(params)})`;
-  return {
-    alert: 'BinnacleStandbyBehind',
-    needs: 'standby',
-    runbook: 'standby-behind',
-    severity: 'warning',
-    for: '5m',
-    expr: [
-      `${worst('lag_seconds')} > ${STANDBY_LAG_SECONDS}`,
-      ...['stalled', 'source_silent', 'destination_silent'].map((one) => `${worst(one)} == 1`),
-    ].join(' or '),
-    summary:
-      'The standby lags, cannot follow its source, or gets no new data from it: a forced promotion would lose writes.',
-  };
 }
 
 /**
@@ -358,9 +244,8 @@ export function alertsIn(params: AlertParams): Alert[] {
     ...database(params),
     ...disk(params),
     ...memory(params),
-    ...maintenance(params),
-    archiveLag(params),
-    standbyBehind(params),
+    ...certificates(params),
+    ...backupAlerts(params),
     notConverged(params),
   ];
 }
