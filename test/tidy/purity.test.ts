@@ -201,6 +201,11 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it shows header fields on stderr as Go’s server does',
   },
   {
+    path: 'node/src/rpc/h2/parked-connections.ts',
+    may: ['timer'],
+    because: 'the wait of a parked connection belongs to its socket',
+  },
+  {
     path: 'node/src/rpc/h2/sender.ts',
     may: ['turn'],
     because: 'one socket write takes what a whole turn of the event loop produced',

@@ -46,7 +46,7 @@ function skipToLastId(): void {
 }
 
 /** Resolves once the lease is renewed. Removing it is up to the caller. */
-const renew = (keeper: KeepAliver, id: bigint): Promise<bigint> =>
+const renew = (keeper: KeepAliver, id: bigint): Promise<unknown> =>
   new Promise((onRenewed, onLost) => {
     const times = { ttl: 60, nextSendMs: 0, deadlineMs: Infinity, askedMs: undefined };
     keeper.add({ id, ...times, onRenewed, onLost });

@@ -38,7 +38,7 @@ describe('through a planned move', () => {
         await move(east, west);
         client.write('moved\n');
         const output = await client.until((text) => /^\{.*\}\n/m.test(text), 120_000);
-        expect(JSON.parse(/^\{.*/m.exec(output)![0])).toMatchObject({
+        expect(JSON.parse(/^\{.*/m.exec(output)![0]), output).toMatchObject({
           extra: { clusters: 2, lostWrites: 0, lostEvents: 0, lostLocks: 0 },
         });
       } finally {
