@@ -3,6 +3,7 @@
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
 import ts from 'typescript';
+import { ENTRIES } from './entry-points.ts';
 import {
   importsOf,
   isTest,
@@ -258,80 +259,6 @@ const DIRECTORIES: Record<string, readonly string[]> = {
 
 /** For all tests. */
 const TEST_HELPERS = /^(node\/src\/platform\/testing|test\/support)\//;
-
-/** Entry points, which no file imports statically. */
-const ENTRIES = new Map([
-  ['images/bundled-page.ts', 'images/bundle.ts, by path'],
-  ['images/ctl-entry.ts', 'images/bundle.ts, by path'],
-  ['images/binnacle/local-commands.ts', 'images/bundle.ts, by path'],
-  ['node/proto/generate.ts', 'npm run generate'],
-  ['node/reference/generate.ts', 'npm run generate'],
-  [
-    'node/src/platform/crypto/password-thread.ts',
-    'node/src/platform/crypto/passwords.ts, by URL; images/bundle.ts, by path',
-  ],
-  ['node/src/testing/index.ts', 'binnacle/testing'],
-  ['node/src/console/page/program.tsx', 'node/src/console/page-files.ts, by path'],
-  ['node/proto/kubernetes.ts', 'by hand, for a new version of Kubernetes'],
-  ['test/clients/run.ts', 'npm run test:clients'],
-  ['test/memory/run.ts', 'npm run test:memory'],
-  ['test/simulation/main.ts', 'npm run sim'],
-  ['test/simulation/search/main.ts', 'docs/design/testing.md'],
-  ['test/chaos/elections/run.ts', 'docs/design/testing.md'],
-  ['test/simulation/page/viewer/program.ts', 'test/simulation/page/page.ts, by path'],
-  ['test/simulation/mutants/run.ts', 'npm run sim:mutants'],
-  ['test/simulation/mutants/child.ts', 'test/simulation/mutants/run.ts, by URL'],
-  ['test/simulation/mutants/preload.ts', 'test/simulation/mutants/test-file.ts, by URL'],
-  ['images/build.ts', 'npm run image'],
-  ['images/release/run.ts', 'npm run release'],
-  ['images/binnacle/entry.ts', 'images/bundle.ts, by path'],
-  ['images/bitnami/entry.ts', 'images/bundle.ts, by path'],
-  ['node/src/cli/bitnami/testing/member.ts', 'node/src/cli/bitnami/testing/cluster.ts, by path'],
-  ['infra/index.ts', 'infra/build.ts, by path'],
-  ['test/e2e/installers/stand-ins/docker-provider.ts', 'test/e2e/installers/pulumi.ts, by path'],
-  ['test/e2e/installers/stand-ins/language-host.ts', 'test/e2e/installers/pulumi.ts, by path'],
-  ['infra/image/program.ts', 'infra/build.ts, by path'],
-  ['infra/stack/fetch-settings.ts', 'npm run settings, in infra'],
-  ['infra/build.ts', 'npm run build:infra'],
-  ['infra/generate.ts', 'npm run generate'],
-  ['test/bench/run.ts', 'npm run bench'],
-  ['test/bench/audit.ts', 'docs/tasks/audit-logging.md'],
-  ['test/bench/compression/run.ts', 'docs/design/backup.md'],
-  ['test/bench/rpc/run.ts', 'docs/design/dependencies.md'],
-  ['test/bench/contention/run.ts', 'npm run bench:contention'],
-  ['test/bench/contention/counter.ts', 'test/bench/contention/run.ts, by path'],
-  ['test/bench/micro/run.ts', 'npm run bench:micro'],
-  ['test/bench/pressure/run.ts', 'npm run bench:pressure'],
-  ['test/bench/standby/run.ts', 'npm run bench:standby'],
-  ['test/bench/steps/run.ts', 'npm run bench:steps'],
-  ['test/bench/usage/run.ts', 'npm run bench:usage'],
-  ['test/bench/micro/child.ts', 'test/bench/micro/child-process.ts, by path'],
-  ['test/bench/micro/testing/known.ts', 'test/bench/micro/micro.integration.test.ts, by path'],
-  ['test/integration/formats/create.ts', 'test/compat/README.md'],
-  ['test/compat/client.ts', 'test/compat/surface.sh'],
-  ['test/compat/components.ts', 'test/compat/surface.sh'],
-  ['test/conformance/run.ts', 'npm run conformance'],
-  ['test/conformance/robustness/run.ts', 'npm run test:robustness'],
-  ['test/fuzz/run.ts', 'npm run fuzz'],
-  ['test/fuzz/planted/target.ts', 'test/fuzz/engine/engine.integration.test.ts, by path'],
-  ['test/e2e/deployment-times.ts', 'npm run bench:deploy'],
-  ['test/image/run.ts', '.ci/run'],
-  ['test/kubernetes/run.ts', '.ci/run'],
-  ['test/kubernetes/encryption-at-rest.ts', 'docs/tasks/security.md'],
-  ['test/kubernetes/shared-store.ts', 'docs/tasks/declare-clients.md'],
-  ['test/kubernetes/placement.ts', '.ci/run kubernetes'],
-  ['test/kubernetes/planned-move.ts', '.ci/run kubernetes'],
-  ['test/manual/run.ts', 'npm run test:manual'],
-  ['test/package/run.ts', 'npm run test:package'],
-  ['images/npm/build.ts', 'images/npm/prepare.sh'],
-  ['images/npm/as-installed.ts', 'npm run test:integration, npm run conformance'],
-  ['test/transcripts/mvcc.ts', 'records transcripts from etcd'],
-  ['test/transcripts/random-history.ts', 'records transcripts from etcd'],
-  ['vitest.config.ts', 'vitest'],
-  ['test/tidy/check.ts', 'npm run check'],
-  ['test/tidy/setup.ts', 'vitest.config.ts, by path'],
-  ['test/tidy/skipped-reporter.ts', 'vitest.config.ts, by path'],
-]);
 
 function placeOf(path: string): string {
   const module = /^node\/src\/([^/]+)\//.exec(path)?.[1];
