@@ -101,7 +101,7 @@ describe('backup.secondary', () => {
 
   it('has an alert that fires independently of the first destination', () => {
     const alerts = alertsOf(setupOf({ destination }));
-    /** Evaluates the rules of the form `time() - (max(METRIC) or …) > SECONDS`. */
+    /** Evaluates the rules of the form `(time() - (max(METRIC) or …) > SECONDS) unless …`. */
     const firing = (firstHours: number, secondHours: number) => {
       const ageHours: Record<string, number> = {
         backup: firstHours,
@@ -109,7 +109,7 @@ describe('backup.secondary', () => {
       };
       return alerts.flatMap(({ alert, expr }) => {
         const [, which = '', seconds] =
-          /^time\(\) - \(max\(binnacle_(\w+)_last_verified_timestamp_seconds.* > (\d+)$/.exec(
+          /^\(time\(\) - \(max\(binnacle_(\w+)_last_verified_timestamp_seconds.* > (\d+)\) unless /.exec(
             expr,
           ) ?? [];
         return (ageHours[which] ?? 0) * 3600 > Number(seconds) ? alert : [];

@@ -37,13 +37,13 @@ test('neither a promotion nor a step-down restarts a member', () => {
 test("members read the source's prefix with the key of backup.encryption", () => {
   const encrypted = { ...backup, encryption: { secret: 'keys' } };
   const { spec } = memberTemplate(setupOf({ backup: encrypted, standby: { from } }));
-  const variable = spec.containers[0]?.env?.find(({ name }) => name === 'BINNACLE_STANDBY_FROM');
+  const variable = spec?.containers[0]?.env?.find(({ name }) => name === 'BINNACLE_STANDBY_FROM');
   expect(JSON.parse(variable?.value ?? '')).toMatchObject({
     destination: { kind: 's3', bucket: 'backups', prefix: 'east/db/' },
     cluster: 'east/db',
     encryptionKeyFile: '/etc/binnacle/standby-key/key',
   });
-  expect(spec.volumes).toContainEqual({
+  expect(spec?.volumes).toContainEqual({
     name: 'standby-key',
     secret: expect.objectContaining({ secretName: 'keys' }),
   });

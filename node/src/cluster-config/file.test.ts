@@ -21,7 +21,12 @@ describe('cluster.yaml', () => {
     const config = parseClusterConfig(text, 'cluster.yaml');
     expect(config.members).toBe(3);
     expect(config.tls.mode).toBe('mutual');
-    expect(config.local).toEqual({ host: '127.0.0.1', clientPort: 2379, peerPort: 2380, trustBundle: '' });
+    expect(config.local).toEqual({
+      host: '127.0.0.1',
+      clientPort: 2379,
+      peerPort: 2380,
+      trustBundle: '',
+    });
   });
 
   it.each(['', '\n', '# nothing\n', '---\n'])('is wrong when it is empty: %j', (text) => {

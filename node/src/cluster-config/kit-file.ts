@@ -142,6 +142,9 @@ function bootstrapOf(settings: JobSettings): KitBootstrap {
   };
 }
 
-export function keyFileOf({ secret, keyFile }: Backup['encryption'], secretDirectory: string): string {
+export function keyFileOf(
+  { secret, keyFile }: Backup['encryption'],
+  secretDirectory: string,
+): string {
   return secret === '' ? keyFile : `${secretDirectory}/key`;
 }
