@@ -1,6 +1,7 @@
 // The server: accepts connections, detects their protocol and dispatches requests to the registered
 // methods.
 import { type Server as NetServer, type Socket, createServer } from 'node:net';
+import { withoutPort } from '../base/index.ts';
 import type { Logger } from '../base/logger.ts';
 import { resourceShares } from '../base/resource-shares.ts';
 import type { Clock } from '../base/world.ts';
@@ -22,6 +23,7 @@ import type { ConnectionOptions } from './h2/options.ts';
 import { FairScheduler } from './h2/fair-scheduler.ts';
 import { ErrorCode } from './h2/protocol.ts';
 import { FlushQueue } from './h2/sender.ts';
+import { ParkedConnections } from './h2/parked-connections.ts';
 import type { Stream } from './h2/stream.ts';
 import { HttpRouter } from './http/router.ts';
 import type { HttpHandler } from './http/exchange.ts';
@@ -60,6 +62,8 @@ interface AcceptedSocket {
 const PREFACE_TIMEOUT_MS = 30_000;
 /** As defined in RFC 9113 section 6.5.2. */
 const MAX_HEADER_LIST_BYTES = 64 * 1024;
+/** Several times the pause of etcd's Go client before it reopens a stream. */
+const SENT_AWAY_MS = 2_000;
 /** TCP keepalive as in etcd. */
 const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
 
@@ -77,6 +81,9 @@ export class RpcServer {
   private readonly sockets = new Map<Socket, AcceptedSocket>();
   private readonly connections = new Set<Connection>();
   private readonly firstHeads = new WeakMap<object, Stream['head']>();
+  /** The hosts whose next HTTP/2 connection is parked. */
+  private readonly sentAway = new Set<string>();
+  private readonly parked = new ParkedConnections(SENT_AWAY_MS);
   private closing = false;
   private noConnections: (() => void) | undefined;
 
@@ -222,6 +229,7 @@ export class RpcServer {
         return;
       }
       if (entry.options.onHttp2 !== undefined) return entry.options.onHttp2(socket);
+      if (this.sentAway.delete(withoutPort(peer.remoteAddress))) return this.parked.add(socket);
       const connection = new Connection(socket, peer, this.connectionOptions);
       this.connections.add(connection);
       entry.connection = connection;
@@ -261,6 +269,12 @@ export class RpcServer {
     for (const one of this.connections)
       if (remoteAddresses.has(one.peer.remoteAddress) && isSelected(one)) one.drain();
     if (header === undefined) this.http1.drain(remoteAddresses);
+  }
+
+  /** Asks a connection to reconnect, and keeps its successor waiting for a moment. */
+  sendAway(remoteAddress: string): void {
+    this.sentAway.add(withoutPort(remoteAddress));
+    this.drain(new Set([remoteAddress]));
   }
 
   private request(stream: Stream): void {

@@ -107,6 +107,7 @@ export class ClientPorts {
     if (deps.config.kubernetes !== undefined)
       deps.failover.reconnect = (addresses) => this.server.drain(addresses);
     deps.failover.disconnect = () => this.server.disconnect(GRACE_MS);
+    deps.failover.steppedDown.sendAway = (address) => this.server.sendAway(address);
     deps.usage.held = () => this.server.holds();
     this.passwords = new Passwords(deps.config.bcryptCost, passwordThreads());
     const { auth } = deps.member.access;

@@ -56,10 +56,10 @@ export class Failover {
   reconnect: ((remoteAddresses: ReadonlySet<string>) => void) | undefined = undefined;
   /** Closes the current connections, which ends the calls that wait for a lock or an election. */
   disconnect: (() => void) | undefined = undefined;
+  readonly steppedDown: SteppedDown;
   private readonly member: Member;
   private readonly streams = new Map<CallContext, (error: Error) => void>();
   private readonly returns: Returns;
-  private readonly steppedDown: SteppedDown;
   /** The clients whose streams were ended, until the member serves and has a leader again. */
   private readonly moved = new Set<string>();
   private leaderlessMs = 0;

@@ -23,6 +23,8 @@ export const belongsToSuccessor = (call: CallContext): boolean =>
   (call.path === AuthService.authenticate.path && knownClientOf(call) !== 'binnacle');
 
 export class SteppedDown {
+  /** Takes this member out of a client's endpoints for a moment. */
+  sendAway: ((remoteAddress: string) => void) | undefined = undefined;
   private readonly clock: Clock;
   private readonly returns: Returns;
   private forgottenAtMs = 0;
@@ -38,6 +40,10 @@ export class SteppedDown {
     request: unknown,
   ): Promise<never> {
     if (!comesBack(call)) throw neverSent();
+    // The Go client logs in before it opens a stream. With one endpoint for each cluster, all logins
+    // would go to the successor and all streams here.
+    if (kind === 'bidiStream' && knownClientOf(call) === 'go' && call.header('token'))
+      this.sendAway?.(call.remoteAddress);
     const nowMs = this.clock.monotonicMs();
     if (nowMs - this.forgottenAtMs > REJECTION_DELAY_MS) {
       this.forgottenAtMs = nowMs;
