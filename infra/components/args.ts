@@ -1383,6 +1383,7 @@ export const AuditVerb = {
   hashKv: 'hash-kv',
   snapshot: 'snapshot',
   archive: 'archive',
+  stepDown: 'step-down',
   moveLeader: 'move-leader',
   downgrade: 'downgrade',
   migrate: 'migrate',

@@ -63,6 +63,7 @@ export const AUDIT_VERBS = [
   'hash-kv',
   'snapshot',
   'archive',
+  'step-down',
   'move-leader',
   'downgrade',
   'migrate',
