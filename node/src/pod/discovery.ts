@@ -25,7 +25,7 @@ import { foreignVolume } from './foreign-volume.ts';
 import { gather } from './gather.ts';
 import { checkOwnCertificates, ownCertificates } from './own-certificates.ts';
 import { refuse, type ClaimState, type Decision, type Situation } from './situation.ts';
-import { createStandby, withStandby } from './standby-pod.ts';
+import { createStandby, withStandby } from './decide-standby.ts';
 import { surveyVolume } from './volume-survey.ts';
 
 const RETRY_MS = 400;

@@ -1,7 +1,7 @@
 // A pod's part in the standby settings. The code that reads archives is large, so it is passed in,
 // and is loaded only by the pods that need it (recovery/standby/in-pod.ts).
-import { NEW_STANDBY, waitAtMost, type StandbyProgress } from '../base/index.ts';
-import { STANDBY_FROM, isStandby, placeholderRecord, type PodReport } from '../kubernetes/index.ts';
+import { waitAtMost, type StandbyProgress } from '../base/index.ts';
+import { STANDBY_FROM, type PodReport } from '../kubernetes/index.ts';
 import { callUrl } from '../peer/index.ts';
 import { PROBE_ROUTES } from '../wire/probe-routes.ts';
 import {
@@ -18,7 +18,6 @@ import { PROBE_TIMEOUT_MS } from './peer-client.ts';
 import type { Environment } from './pods.ts';
 import type { ProbeState } from './probe-port.ts';
 import { registerReconcilerMetrics, statusCache } from './reconciler-metrics.ts';
-import type { Decision, Situation } from './situation.ts';
 
 /** A start waits this long for the source's destination. */
 const FIRST_CHECK_MS = 3_000;
@@ -39,31 +38,6 @@ export interface StandbyRoles {
 }
 
 export type LoadStandby = (deps: StandbyDeps) => Promise<StandbyRoles>;
-
-/** Replaces the decisions that would start a member on a standby, or an empty cluster in its place. */
-export function withStandby(
-  decision: Decision,
-  { record }: Situation,
-  { hasCopy, hasSource }: { readonly hasCopy: boolean; readonly hasSource: boolean },
-): Decision {
-  if (record !== undefined) return isStandby(record) || hasCopy ? { kind: 'follow' } : decision;
-  return decision.kind === 'create' && (hasCopy || hasSource)
-    ? { kind: 'create-standby' }
-    : decision;
-}
-
-/** @throws KubernetesError */
-export async function createStandby(
-  { records, world }: DiscoveryDeps,
-  name: string,
-): Promise<void> {
-  const { placeholderGeneration: _, ...record } = placeholderRecord(
-    undefined,
-    name,
-    new Date(world.clock.wallMs()),
-  );
-  await records.create({ ...record, state: 'founded', standby: NEW_STANDBY });
-}
 
 export class StandbyPod {
   /** Set while the pod follows. */

@@ -10,8 +10,6 @@ import { ProcessClock } from '../world/clock.ts';
 import type { SimRandom } from '../world/random.ts';
 import type { SimSite } from './site.ts';
 
-const NEVER = new AbortController().signal;
-
 export class Pod {
   readonly host: Host;
   /** The generation of the data in its data directory. */
@@ -49,10 +47,11 @@ export class Pod {
 
   private async run(clock: ProcessClock): Promise<void> {
     const { host, site } = this;
+    const { signal } = new AbortController();
     for (;;) {
       const place = this.siteOf(clock);
       this.standby = new StandbyMember(place);
-      await this.standby.run(NEVER);
+      await this.standby.run(signal);
       this.standby = undefined;
       const { generation } = this;
       if (site.state.role === 'standby' || generation !== site.generation) {
@@ -65,7 +64,7 @@ export class Pod {
       const primary = primaryOf(process.member, () => !process.archiving?.status()?.lagMs);
       const update: Site['update'] = (change) =>
         place.update((state) => (generation === site.generation ? change(state) : undefined));
-      await new PrimaryWatch({ ...place, update }, primary).run(NEVER);
+      await new PrimaryWatch({ ...place, update }, primary).run(signal);
       void process.stop();
       while (host.process !== undefined) await pause(clock, 50);
     }

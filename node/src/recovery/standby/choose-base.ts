@@ -74,15 +74,26 @@ export function chooseBase(catalog: ArchiveCatalog, situation: Situation): Choic
 }
 
 function timelinesOf(catalog: ArchiveCatalog, situation: Situation): Timeline[] {
-  const { owner, timeline, copy, label } = situation;
+  const { timeline, copy, label } = situation;
   // The selected timeline expires long before a standby that follows its successors.
   const hasExpired = copy !== undefined && !catalog.timelines.some(({ id }) => id === timeline);
-  if (timeline === undefined || hasExpired) return selectTimelines(catalog, { owner }, label);
+  if (timeline === undefined || hasExpired) return ofOwner(catalog, situation);
   const selected = selectTimelines(catalog, { timeline }, label)[0]!;
   const all = ownedBy(catalog.timelines, selected.cluster);
   const [first] = historyOf(all, selected);
   const others = concurrentHistories(all, selected).flat();
   return all.filter((one) => !others.includes(one) && compareTimelines(one.id, first.id) >= 0);
+}
+
+function ofOwner({ timelines }: ArchiveCatalog, { owner, copy, label }: Situation): Timeline[] {
+  const byName = Map.groupBy(ownedBy(timelines, owner), ({ cluster }) => ownerText(cluster));
+  // Another cluster may have begun to archive there since.
+  const followed = byName.get(copy?.origin.source ?? '');
+  if (followed !== undefined || byName.size <= 1) return followed ?? [...byName.values()].flat();
+  throw new BackupError(
+    'NotFound',
+    `${label} has the archives of several clusters (${[...byName.keys()].join(', ')}). Name the source in standby.from.cluster`,
+  );
 }
 
 /** Whether a timeline is of the copy's cluster, or of one that was restored or promoted from it. */

@@ -226,3 +226,15 @@ test('it names a missing key, and continues when it gets the key', async () => {
   standby.keys.current = key;
   expect(await standby.step()).toMatchObject({ revision: 3, problem: '' });
 });
+
+test('it keeps its source when another cluster starts to use the destination', async () => {
+  const standby = await following();
+  const other = await ArchivedCluster.start(standby.destination);
+  await other.archive(20, { id: SECOND.id, cluster: { name: 'other', id: 'def' } });
+  await standby.write('b', 21);
+  expect(await standby.step()).toMatchObject({ source: 'shop', revision: 3, problem: '' });
+
+  await standby.keysInCopy();
+  await standby.disk.removeDirectory('/volume/standby');
+  expect((await standby.step()).problem).toMatch(/\(shop, other\).*standby.from.cluster/);
+});

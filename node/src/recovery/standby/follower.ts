@@ -227,7 +227,7 @@ export class Follower {
       return choice;
     } catch (error) {
       if (!isBackupError(error)) throw error;
-      this.obstacle = { problem: error.message };
+      this.obstacle = { problem: error.message.replace('--timeline', 'standby.from.timeline') };
       return undefined;
     }
   }

@@ -78,14 +78,20 @@ export class PrimaryWatch {
 
   /** Resolves with true when the member must stop because the role has changed. */
   async run(stopped: AbortSignal): Promise<boolean> {
-    const aborted = new Promise((resolve) => stopped.addEventListener('abort', resolve));
     while (!stopped.aborted) {
       // Not awaited: the source's destination may be lost.
       void this.checkSource();
       if (await this.logging('read the role of the cluster', () => this.checkRole())) return true;
-      await waitAtMost(this.site.world.clock, POLL_MS, aborted);
+      await this.sleep(stopped);
     }
     return false;
+  }
+
+  private async sleep(stopped: AbortSignal): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<unknown>();
+    stopped.addEventListener('abort', resolve);
+    if (!stopped.aborted) await waitAtMost(this.site.world.clock, POLL_MS, promise);
+    stopped.removeEventListener('abort', resolve);
   }
 
   /** Never rejects. */

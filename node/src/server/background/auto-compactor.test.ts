@@ -29,6 +29,7 @@ function setUp(mode: 'periodic' | 'revision', retention: number) {
         return state.compacted;
       },
     },
+    state: { stepDown: {} },
     get isLeader() {
       return state.isLeader;
     },

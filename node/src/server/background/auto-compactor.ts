@@ -71,6 +71,7 @@ export class AutoCompactor {
 
   private async compact(revision: number): Promise<void> {
     const { member } = this;
+    if (member.state.stepDown.current !== undefined) return;
     const { error } = await member.propose({ compaction: CompactionRequest.create({ revision }) });
     if (error === undefined) member.logger.info('compacted expired history', { revision });
     // A client may have compacted further in the meantime.

@@ -26,6 +26,7 @@ test.each([
     logger: SILENT_LOGGER,
     isLeader: true,
     localId: 9n,
+    state: { stepDown: {} },
     proposer: { isSuspended: true },
     membership: {
       clusterVersion: from,

@@ -339,6 +339,7 @@ test('the version is reported, including when the cluster version is not decided
   expect(status).toBe(200);
   expect(JSON.parse(text)).toEqual({
     etcdserver: '3.7.3',
+    canStepDown: true,
     etcdcluster: 'not_decided',
     storage: 'unknown',
   });
