@@ -43,6 +43,11 @@ export const STATES_BY_FILE: Readonly<Record<string, readonly StateCode[]>> = {
     'diverged',
   ],
   'test/integration/kubeadm/lost-data.integration.test.ts': ['data-lost'],
+  'test/integration/standby/local.integration.test.ts': [
+    'standby',
+    'standby-stalled',
+    'stepped-down',
+  ],
 };
 
 /**

@@ -4,12 +4,27 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { trackStates } from '../../support/doctor-states.ts';
 import { createSites, move, startSites, untilServing, type Site } from '../../support/sites.ts';
 
 const TIMEOUT_MS = 300_000;
 
 const clientOf = (site: Site, timeoutMs = 30_000) =>
   new Client({ ...site.credentials(), timeoutMs });
+
+const reported = trackStates();
+
+/** Resolves with whether `doctor` succeeds. */
+async function untilDoctorReports(site: Site, state: Parameters<typeof reported>[0]) {
+  const { isHealthy } = (await eventually(`doctor to report ${state}`, async () => {
+    const output = await site.binnacle('doctor', '--json').catch((error: Error) => error);
+    return (
+      String(output).includes(`"state": "${state}"`) && { isHealthy: typeof output === 'string' }
+    );
+  })) as { isHealthy: boolean };
+  reported(state);
+  return isHealthy;
+}
 
 /** As after a power failure: no process gets to finish. */
 function crash({ running }: Site): void {
@@ -42,11 +57,14 @@ test(
     using ofStandby = clientOf(west, 1_000);
     await expect(ofStandby.get('held', { serializable: true })).rejects.toThrow();
 
+    expect(await untilDoctorReports(west, 'standby')).toBe(true);
+
     await east.edit({ standby: { stepDownFor: 'west' } });
     await untilStatus(west, /the source has stepped down for west/);
     east.write({ standby: {} });
     for (const site of [east, west]) crash(site);
     for (const site of [east, west]) await site.binnacle('up', '--detach');
+    await untilDoctorReports(east, 'stepped-down');
     using ofSteppedDown = clientOf(east, 1_000);
     await expect(ofSteppedDown.put('late', '')).rejects.toThrow();
     await expect(east.binnacle('restore', '--in-place', '--yes=east')).rejects.toThrow(
@@ -75,6 +93,7 @@ test(
     // The standby loses its way to the archive.
     const lost = { destination: { kind: 'directory', path: '../unmounted' }, cluster: 'east' };
     await west.edit({ standby: { from: lost } });
+    expect(await untilDoctorReports(west, 'standby-stalled')).toBe(false);
     using former = clientOf(east);
     await former.put('only-in-east', '');
     west.write({ standby: { from: lost, promote: 'forced' } });
@@ -86,7 +105,7 @@ test(
     expect(await west.binnacle('status')).toMatch(/complete up to \d{4}-.*may have later writes/);
 
     east.write({ standby: { from: west.asSource } });
-    await east.catchUpWith(west).catch(() => east.catchUpWith(west));
+    await east.catchUpWith(west);
     expect(await east.binnacle('backup', 'changes', '../archive-east', '--since=1h')).toContain(
       'only-in-east',
     );
