@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { print, until } from '../commands.ts';
 import { HELM_WAIT } from '../installers/helm.ts';
 import { scenario } from '../scenario.ts';
-import { assertVolumes, backUp, createClass, untilArchived } from '../store/operations.ts';
+import { assertVolumes, backupStatus, createClass, untilArchived } from '../store/operations.ts';
 import {
   deploy,
   following,
@@ -75,7 +75,8 @@ scenario('move to a standby, follow it, and move back', { all: ['helm'] }, (east
     await untilFollows(east, west);
     await move(client, [west, east], 'step down first');
     await untilFollows(west, east);
-    await backUp(east);
+    await east.plugin('backup');
+    assert.equal((await backupStatus(east, 'status')).lastError, '');
   }),
 );
 
