@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../base/index.ts';
 import { keysForKubernetes } from '../cluster-config/file.ts';
-import { clusterShape, type ClusterConfig } from '../cluster-config/index.ts';
+import { clusterShape, hasStandby, type ClusterConfig } from '../cluster-config/index.ts';
 import { localEffectOf } from '../cluster-config/local-keys.ts';
 import { noEffectWarnings, valueAt } from '../cluster-config/no-effect.ts';
 import { usedGenerationText } from '../kubernetes/index.ts';
@@ -43,6 +43,8 @@ export function configNotes(paths: Paths, text: string, config: ClusterConfig, b
     if (kind !== backup.destination.kind && differs(`backup.destination.${kind}`, defaults))
       notes.push(`backup.destination.${kind}: has no effect unless kind is ${kind}`);
   if (differs('bootstrap', before)) notes.push('bootstrap: has no effect while a member has data');
+  if (!hasStandby(config) && differs('standby.from', defaults))
+    notes.push('standby.from: has no effect unless destination.kind is set');
   if (tls.mode === 'mutual') return [...notes, ...certificateNotes(paths, config, before)];
   for (const key of ['tls.caLifetimeDays', 'tls.certificateLifetimeDays'])
     if (differs(key, defaults)) notes.push(`${key}: has no effect with tls.mode: plain`);

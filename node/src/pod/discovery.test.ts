@@ -50,6 +50,7 @@ beforeEach(async () => {
     config: { dataDir: '/data', walDir: '' },
     world: { ...realWorld(), clock, disk: files },
     volume: {
+      hasCopy: async () => false,
       inspect: async () => disk,
       members: async () => [{ id: 1n, name: owner, peerUrls: [] }],
       owner: async () => undefined,
