@@ -8,7 +8,7 @@ import {
   type Promotion,
 } from '../../../node/src/base/index.ts';
 import type { Member } from '../../../node/src/server/index.ts';
-import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { KVService, PutRequest } from '../../../node/src/wire/gen/rpc.ts';
 import type { SimSite, Surroundings } from './site.ts';
 
 const CALL = { timeoutMs: 2_000 };
@@ -119,8 +119,16 @@ export class Ledger {
     member.store.onChanges.add((revision, events) => {
       for (const { kv } of events) if (kv) history.set(latin1FromBytes(kv.key), revision);
     });
+    member.onStepDown.add(() => member.world.clock.soon(() => void this.writeLate(member)));
     const promotion = this.promotions.find((one) => one.clusterId === clusterId);
     if (promotion !== undefined) this.checkPrefix(promotion, keys, member.store.revision);
+  }
+
+  /** A write that was admitted just before the step-down. The clients rarely hit that moment. */
+  private async writeLate(member: Member): Promise<void> {
+    const put = PutRequest.create({ key: utf8FromText('late') });
+    const { response } = await member.propose({ put }).catch(() => ({ response: undefined }));
+    if (response !== undefined) this.around.violated('a write after the step-down was applied');
   }
 
   /** Invariants 5 and 6, at every start of every member. */
