@@ -175,3 +175,25 @@ test('what a cut-off primary has accepted stays in its own timeline', async () =
   expect(timeline?.ranges.at(-1)?.to.revision).toBeGreaterThanOrEqual(Math.max(...accepted));
   expect(run.north.state.role).toBe('standby');
 });
+
+test.each([false, true])(
+  'the archiver of the last deployment does not undo a promotion (restarted: %s)',
+  async (isRestarted) => {
+    const run = new Schedule(1);
+    const { east } = run;
+    await run.start(false);
+    east.stepDownFor('west');
+    await run.wait(5_000);
+    east.promote = 'forced';
+    await run.until(
+      'east stops',
+      () => east.state.role === 'standby' && east.cluster.processes().length === 0,
+    );
+    if (isRestarted) east.stepDownFor('west');
+    // Its pod runs until the new one is ready.
+    await run.wait(20_000);
+    east.stepDownFor(undefined);
+    await run.untilServing(east);
+    expect(run.ledger.promotions).toHaveLength(1);
+  },
+);

@@ -127,7 +127,8 @@ export class Archiver {
       if (this.error !== '') await this.context.source.reach();
       const timeline = await attach(this.context, this.abandoned);
       this.writer = new TimelineWriter(this.context, timeline, () => this.wake());
-      this.succession = new Succession(this.context, () => this.wake());
+      const hasWaited = (this.hasAttached || this.error !== '') && timeline.segments.length === 0;
+      this.succession = new Succession(this.context, () => this.wake(), hasWaited);
       this.hasAttached = true;
       this.reported = '';
     }

@@ -10,6 +10,11 @@ import { Promotions, announce, parsePromotion, supersedingOf } from './promotion
 /** The destination is checked this often while the cluster is written to, and while it is idle. */
 const BUSY_INTERVAL_MS = 5_000;
 const IDLE_INTERVAL_MS = 5 * 60_000;
+/**
+ * One deployment can replace the step-down with a promotion, and the previous archiver runs until
+ * the new one is ready. If it meets the promoted cluster, it waits this long to be replaced.
+ */
+const REPLACEMENT_MS = 60_000;
 
 export class Succession {
   /** As of the last check. */
@@ -21,9 +26,14 @@ export class Succession {
   private readonly steppingDown: Job;
   private checked = { atMs: -Infinity, index: 0 };
   private isRequested = false;
+  private readonly notBeforeMs: number;
 
-  /** @param wake makes the archiver upload at once */
-  constructor(context: ArchiveContext, wake: () => void) {
+  /**
+   * @param wake makes the archiver upload at once
+   * @param hasWaited the archiver was running before the cluster began its timeline
+   */
+  constructor(context: ArchiveContext, wake: () => void, hasWaited: boolean) {
+    this.notBeforeMs = hasWaited ? context.clock.monotonicMs() + REPLACEMENT_MS : -Infinity;
     this.context = context;
     this.wake = wake;
     this.checking = new Job(context, 'looking for a promoted standby', BUSY_INTERVAL_MS);
@@ -44,7 +54,8 @@ export class Succession {
     if (clock.monotonicMs() >= this.checked.atMs + intervalMs)
       this.checking.start(() => this.check(index ?? 0));
     const successor = settings.stepDownFor;
-    if (successor !== undefined && isRestorable && !this.isRequested)
+    const isDue = isRestorable && !this.isRequested && clock.monotonicMs() >= this.notBeforeMs;
+    if (successor !== undefined && isDue)
       this.steppingDown.start(() => this.stepDownFor(successor));
   }
 
