@@ -9,7 +9,6 @@ import { ConfState } from '../wire/gen/raft.ts';
 const INDEX_KEY = utf8FromText('consistent_index');
 const TERM_KEY = utf8FromText('term');
 const CONF_STATE_KEY = utf8FromText('confState');
-const STORAGE_VERSION_KEY = utf8FromText('storageVersion');
 
 export class ConsistentIndex {
   index = 0;
@@ -65,17 +64,6 @@ function confStateFrom(json: string): ConfState {
     return list === '' ? [] : list.split(',').map(BigInt);
   };
   return ConfState.create({ voters: ids('voters'), learners: ids('learners') });
-}
-
-/** Writes the storage schema version, which etcdutl reads and a downgrade lowers. '' removes it. */
-export function writeStorageVersion(meta: RecordBucket, version: string): void {
-  if (version === '') meta.delete(STORAGE_VERSION_KEY);
-  else meta.put(STORAGE_VERSION_KEY, utf8FromText(version));
-}
-
-export function readStorageVersion(meta: RecordBucket): string {
-  const bytes = meta.get(STORAGE_VERSION_KEY);
-  return bytes === undefined ? '' : String.fromCharCode(...bytes);
 }
 
 function numberFrom(bytes: Uint8Array | undefined): number {

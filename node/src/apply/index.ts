@@ -13,6 +13,7 @@ export * from './quota.ts';
 export * from './range.ts';
 export * from './result-size.ts';
 export * from './step-down.ts';
+export { readStorageVersion, writeStorageVersion } from './storage-version.ts';
 export * from './store-view.ts';
 export { v2StoreIn } from './stored-members.ts';
 export * from './txn.ts';
@@ -22,7 +23,5 @@ export {
   ConsistentIndex,
   confStateOf,
   positionIn,
-  readStorageVersion,
-  writeStorageVersion,
   type BackendPosition,
 } from './consistent-index.ts';

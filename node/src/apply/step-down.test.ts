@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import { NOT_CONNECTED } from '../base/resend.ts';
-import { utf8FromText } from '../base/index.ts';
+import { textFromUtf8, utf8FromText } from '../base/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import * as rpc from '../wire/gen/rpc.ts';
-import { stepDownRequest } from './step-down.ts';
+import { clearStepDown, stepDownRequest } from './step-down.ts';
+import { readStorageVersion, writeStorageVersion } from './storage-version.ts';
 import { ApplierUnderTest } from './testing/applier-under-test.ts';
 
 const key = utf8FromText('key');
@@ -14,7 +15,7 @@ async function applier() {
   const tested = await ApplierUnderTest.start();
   const apply = (fields: Partial<InternalRaftRequest>, name = '') =>
     tested.apply({ ...fields, header: { id: 1n, username: name, authRevision: 0 } });
-  return { apply, store: tested.store };
+  return { apply, store: tested.store, meta: tested.backend.bucket('meta') };
 }
 
 test.each([
@@ -38,3 +39,20 @@ test('a client cannot cause a step-down with its user name', async () => {
   apply({ alarm: rpc.AlarmRequest.create() }, username);
   expect(apply(put).error).toBeUndefined();
 });
+
+test.each(['3.6.0', ''])(
+  'older servers see an unknown storage version until a restore, also after a downgrade to "%s"',
+  async (version) => {
+    const { apply, meta } = await applier();
+    const asOlderServers = () =>
+      textFromUtf8(meta.get(utf8FromText('storageVersion')) ?? new Uint8Array());
+    writeStorageVersion(meta, '3.7.0');
+    apply(request, username);
+    expect(readStorageVersion(meta)).toBe('3.7.0');
+    writeStorageVersion(meta, version);
+    expect(asOlderServers()).toMatch(/^99\./);
+    expect(readStorageVersion(meta)).toBe(version);
+    clearStepDown(meta);
+    expect(asOlderServers()).toBe(version);
+  },
+);

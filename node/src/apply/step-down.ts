@@ -5,9 +5,10 @@ import { textFromUtf8, utf8FromText, type StepDown } from '../base/index.ts';
 import type { RecordBucket } from '../storage/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import { AlarmRequest } from '../wire/gen/rpc.ts';
+import { admitOlderServers, fenceOlderServers } from './storage-version.ts';
 
 const PREFIX = 'binnacle-step-down ';
-export const STEP_DOWN_KEY = utf8FromText('binnacleStepDown');
+const STEP_DOWN_KEY = utf8FromText('binnacleStepDown');
 
 /** The request to propose, and the user name to propose it under. */
 export function stepDownRequest(stepDown: StepDown): {
@@ -44,7 +45,14 @@ export class StepDownState {
     const text = header.username.slice(PREFIX.length);
     this.current = parse(text);
     this.meta.put(STEP_DOWN_KEY, utf8FromText(text));
+    fenceOlderServers(this.meta);
   }
+}
+
+/** For a database that starts a new cluster. */
+export function clearStepDown(meta: RecordBucket): void {
+  meta.delete(STEP_DOWN_KEY);
+  admitOlderServers(meta);
 }
 
 /** Only stepDownRequest writes this text. */

@@ -2,7 +2,7 @@
 import { EMPTY_BYTES, assert, utf8FromText, type Logger, type World } from '../../base/index.ts';
 import {
   Membership,
-  STEP_DOWN_KEY,
+  clearStepDown,
   type ClusterMember,
   ConsistentIndex,
 } from '../../apply/index.ts';
@@ -69,7 +69,7 @@ export function replaceMembers(
 ): void {
   const meta = backend.bucket('meta');
   setFormerMembers(meta, formerMembers);
-  meta.delete(STEP_DOWN_KEY);
+  clearStepDown(meta);
   for (const name of ['members', 'members_removed']) clear(backend.bucket(name));
   const membership = membershipIn(tools, backend, cluster);
   for (const member of cluster.members) membership.add(member);
