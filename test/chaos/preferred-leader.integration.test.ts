@@ -9,7 +9,7 @@ import { LossyDisks } from './disk/lossy-cluster.ts';
 import { findLeader, moveLeaderTo } from './leadership.ts';
 import { compile, noCompiler } from './native/compile.ts';
 import { BadNetwork, noBadNetwork } from './network/bad-network.ts';
-import { OTHER_SERVERS } from './servers.ts';
+import { OTHER_SERVERS } from '../support/other-servers.ts';
 
 /** The calm minute, and time for a transfer. */
 const SETTLED_MS = 75_000;

@@ -5,7 +5,7 @@ import { Client } from '../../../node/src/client/index.ts';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { findLeader, statusOf } from '../leadership.ts';
-import { lastRelease } from '../servers.ts';
+import { lastRelease } from '../../support/other-servers.ts';
 import { CONDITIONS, PeerProxy } from './conditions.ts';
 
 const DURATION_MS = Number(process.env['CHAOS_SECONDS'] ?? 60) * 1000;

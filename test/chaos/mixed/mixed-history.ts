@@ -7,7 +7,7 @@ import type { Place } from '../../support/cluster.ts';
 import { SimRandom } from '../../simulation/world/random.ts';
 import { moveLeaderTo } from '../leadership.ts';
 import { BadNetwork, noBadNetwork } from '../network/bad-network.ts';
-import { OTHER_SERVERS } from '../servers.ts';
+import { OTHER_SERVERS } from '../../support/other-servers.ts';
 import { expectRunning, HEALTHY_MS, repeat, TEST_TIMEOUT_MS, underLoad } from '../under-load.ts';
 import { ELECTION_MS, FAULTS } from './faults.ts';
 

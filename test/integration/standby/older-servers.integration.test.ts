@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { freePortRange } from '../../../node/src/platform/testing/ports.ts';
 import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { OTHER_SERVERS } from '../../chaos/servers.ts';
+import { OTHER_SERVERS } from '../../support/other-servers.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { run } from '../../support/process.ts';
 import { createSites, move, startSites } from '../../support/sites.ts';

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { oracle } from '../support/oracle.ts';
+import { oracle } from './oracle.ts';
 
 const COMPAT = join(import.meta.dirname, '../compat');
 
