@@ -3,10 +3,11 @@ import { dirname } from 'node:path';
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
-import { codeOf } from '../base/index.ts';
-import { LockedError, realWorld } from '../platform/index.ts';
+import { codeOf, messageOf } from '../base/index.ts';
+import { LockedError, commandLineFor, realWorld } from '../platform/index.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
+import type { Notices } from './notices.ts';
 import type { Paths } from './paths.ts';
 import { asInCommand, commandOf } from './process-command.ts';
 
@@ -44,8 +45,33 @@ const ARCHIVER_COMMAND = /(?:main\.ts|binnacle(?:\.mjs|\.ts)?) archive .* --inte
 
 export type RunState = z.output<typeof runSchema>;
 
-export function writeRun(paths: Paths, run: RunState): void {
-  writeAtomically(paths.runFile, `${JSON.stringify(run, undefined, 2)}\n`, PRIVATE_MODE);
+export class RunFileWriter {
+  private readonly paths: Paths;
+  private readonly notices: Notices;
+  /** What the file contains, or undefined after a failed write. */
+  private written: string | undefined = '';
+
+  constructor(paths: Paths, notices: Notices) {
+    this.paths = paths;
+    this.notices = notices;
+  }
+
+  /** Never throws, because a full disk must not stop running members. */
+  write(run: RunState): void {
+    const text = `${JSON.stringify(run, undefined, 2)}\n`;
+    if (text === this.written) return;
+    try {
+      writeAtomically(this.paths.runFile, text, PRIVATE_MODE);
+      this.written = text;
+    } catch (error) {
+      if (this.written !== undefined)
+        this.notices.warn(
+          `failed to write .binnacle/run.json; retrying: ${messageOf(error)}. ` +
+            `Until it succeeds, \`${commandLineFor('up --status')}\` may show running members as stopped.`,
+        );
+      this.written = undefined;
+    }
+  }
 }
 
 export function readRun(paths: Paths): RunState | undefined {

@@ -1,14 +1,13 @@
 // Keeps the members running and reconciles the cluster with cluster.yaml.
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../base/index.ts';
-import { commandLineFor } from '../platform/index.ts';
 import { hasStandby, type ClusterConfig } from '../cluster-config/index.ts';
 import { Archiver } from './archiver.ts';
 import { writeAuditPolicy } from './audit-policy.ts';
 import { awaitMembers } from './await-members.ts';
 import { LocalClients } from './clients.ts';
 import { ConfigWatch } from './config-watch.ts';
+import { Maintenance } from './maintenance.ts';
 import { memberFlags } from './member-flags.ts';
 import { MemberProcess } from './member-process.ts';
 import { MemberSettings } from './member-settings.ts';
@@ -16,20 +15,15 @@ import type { Notices } from './notices.ts';
 import { Observer, type MemberView } from './observer.ts';
 import type { Paths } from './paths.ts';
 import { issueCertificates, type Prepared } from './prepare.ts';
+import { Renewal } from './renewal.ts';
 import { digestOf } from './rotation-file.ts';
-import { rotateOnce } from './rotation.ts';
-import { ARCHIVER, removeRun, writeRun, type ConfigStatus } from './run-file.ts';
-import { scaleOnce, type ScalingHost } from './scaling.ts';
+import { ARCHIVER, RunFileWriter, removeRun, type ConfigStatus } from './run-file.ts';
+import type { ScalingHost } from './scaling.ts';
 import type { LocalRole } from './standby.ts';
 import { isStandby, type ClusterState, type MemberState } from './state.ts';
 import { refreshTrust } from './trust-bundle.ts';
 
 const CONFIG_INTERVAL_MS = 300;
-/** How often the membership is checked when no change is in progress. */
-const IDLE_SCALE_INTERVAL_MS = 10_000;
-const BUSY_SCALE_INTERVAL_MS = 250;
-const RETRY_INTERVAL_MS = 1000;
-const CERTIFICATE_INTERVAL_MS = 3600 * 1000;
 
 export interface SupervisorOptions {
   readonly paths: Paths;
@@ -59,12 +53,9 @@ export class Supervisor implements ScalingHost {
   private readonly stopping = new AbortController();
   private role: LocalRole | undefined;
   private roleEnded: Promise<void> | undefined;
-  /** What run.json contains, or undefined after a failed write. */
-  private noted: string | undefined = '';
-  private certificateWork: string | undefined = 'checking the certificates';
-  private lastScaleProblem = '';
-  private nextScaleMs = 0;
-  private nextCertificatesMs = 0;
+  private readonly runFile: RunFileWriter;
+  private readonly renewal = new Renewal(this);
+  private readonly maintenance = new Maintenance(this, () => this.restartOne());
 
   constructor(options: SupervisorOptions) {
     const { paths, prepared, notices, detached } = options;
@@ -75,6 +66,7 @@ export class Supervisor implements ScalingHost {
     this.state = prepared.state;
     this.lock = prepared.lock;
     this.observer = new Observer(paths);
+    this.runFile = new RunFileWriter(paths, notices);
     this.archiver = new Archiver(paths, notices, () => this.noteProcesses());
     this.clients = new LocalClients(paths, notices, () => this.observer.forget());
     this.watch = new ConfigWatch(paths, prepared.configText, this.config, notices);
@@ -109,14 +101,14 @@ export class Supervisor implements ScalingHost {
       await this.startRole();
       if (this.runsMembers) await this.archiver.configure(this.config);
       if (refreshTrust(this.paths, this.config)) {
-        this.nextCertificatesMs = 0;
+        this.renewal.checkSoon();
         this.clients.refresh();
       }
       // Not awaited, so that a cluster without quorum can still be repaired.
       void this.clients.poll(this.config, this.state, !this.runsMembers);
-      if (Date.now() >= this.nextCertificatesMs) await this.renew();
+      if (await this.renewal.poll()) this.clients.refresh();
       if (!this.isStopping) this.noteProcesses();
-      if (this.runsMembers && Date.now() >= this.nextScaleMs) await this.maintain();
+      if (this.runsMembers) await this.maintenance.poll();
       await this.pause(CONFIG_INTERVAL_MS);
     }
   }
@@ -150,7 +142,7 @@ export class Supervisor implements ScalingHost {
   startMembers(): void {
     if (this.runsMembers || this.isStopping) return;
     this.runsMembers = true;
-    this.nextScaleMs = 0;
+    this.maintenance.checkSoon();
     for (const member of this.state.members) if (this.mayStart(member)) this.launch(member);
   }
 
@@ -231,43 +223,30 @@ export class Supervisor implements ScalingHost {
     if (process.pid === undefined) process.start();
   }
 
-  /** Never throws, because a full disk must not stop running members. */
   private noteProcesses(): void {
+    if (!this.hasDirectory) return;
     const pids: Record<string, number> = {};
     for (const [name, { pid }] of this.processes) if (pid !== undefined) pids[name] = pid;
     if (this.archiver.pid !== undefined) pids[ARCHIVER] = this.archiver.pid;
-    const startedAt = this.startedAt.toISOString();
-    const run = {
+    this.runFile.write({
       supervisorPid: process.pid,
       detached: this.detached,
-      startedAt,
+      startedAt: this.startedAt.toISOString(),
       pids,
       configuration: this.configStatus(),
       configDigest: digestOf(this.watch.settled),
-    };
-    if (!this.hasDirectory || JSON.stringify(run) === this.noted) return;
-    try {
-      writeRun(this.paths, run);
-      this.noted = JSON.stringify(run);
-    } catch (error) {
-      if (this.noted !== undefined)
-        this.notices.warn(
-          `failed to write .binnacle/run.json; retrying: ${messageOf(error)}. ` +
-            `Until it succeeds, \`${commandLineFor('up --status')}\` may show running members as stopped.`,
-        );
-      this.noted = undefined;
-    }
+    });
   }
 
   private configStatus(): ConfigStatus {
     const { rejection, notes } = this.watch;
     const details = [
       rejection,
-      this.isScaling ? `scaling to ${this.desired} members\n${this.lastScaleProblem}` : '',
+      this.maintenance.pending,
       ...this.state.members
         .filter(({ name }) => this.runsMembers && !this.settings.isConfirmed(name))
         .map(({ name }) => `waiting for ${name} to respond with the current settings`),
-      this.certificateWork ?? '',
+      this.renewal.pending,
       this.clients.pending(this.config),
       this.archiver.problem,
       this.role?.problem ?? '',
@@ -276,54 +255,16 @@ export class Supervisor implements ScalingHost {
     return { state: rejection === '' ? state : 'rejected', details, notes };
   }
 
-  private get isScaling(): boolean {
-    const { members } = this.state;
-    return members.length !== this.desired || members.some(({ phase }) => phase !== 'member');
-  }
-
   private applyConfig(config: ClusterConfig): void {
     const before = this.config;
     this.config = this.settings.wanted = config;
-    this.nextScaleMs = this.nextCertificatesMs = 0;
+    this.maintenance.checkSoon();
+    this.renewal.checkSoon();
     writeAuditPolicy(this.paths, this.config);
     this.role?.reconfigure();
     if (config.members !== before.members)
       this.notices.info(`cluster.yaml: members ${before.members} → ${config.members}`);
     else this.notices.info('cluster.yaml changed');
-  }
-
-  /** Renews and rotates certificates. Members reload them automatically. */
-  private async renew(): Promise<void> {
-    try {
-      this.certificateWork = await rotateOnce(this);
-      if (this.certificateWork !== undefined) this.clients.refresh();
-      else this.nextCertificatesMs = Date.now() + CERTIFICATE_INTERVAL_MS;
-    } catch (error) {
-      if (messageOf(error) !== this.certificateWork) this.notices.error(messageOf(error));
-      this.certificateWork = messageOf(error);
-      this.nextCertificatesMs = Date.now() + RETRY_INTERVAL_MS;
-    }
-  }
-
-  /** Takes one step toward cluster.yaml: the member count first, then settings. */
-  private async maintain(): Promise<void> {
-    try {
-      const stepped = (await scaleOnce(this)) || (await this.restartOne());
-      this.lastScaleProblem = '';
-      this.nextScaleMs = Date.now() + (stepped ? BUSY_SCALE_INTERVAL_MS : IDLE_SCALE_INTERVAL_MS);
-    } catch (error) {
-      this.nextScaleMs = Date.now() + RETRY_INTERVAL_MS;
-      this.explain(messageOf(error));
-    }
-  }
-
-  /** Reports once why a change is delayed. */
-  private explain(problem: string): void {
-    // It is normal for a learner to be catching up.
-    const isExpected = problem.includes('in sync with leader') || !this.isScaling;
-    if (isExpected || problem === this.lastScaleProblem || this.isStopping) return;
-    this.lastScaleProblem = problem;
-    this.notices.warn(`membership change failed; retrying: ${problem}`);
   }
 
   /** Restarts one member that has outdated settings, the leader last. */

@@ -7,5 +7,6 @@ export { UNKNOWN_VERSION, clientVersionText } from './h2/client-version.ts';
 export { writeHeaderTrace } from './header-trace.ts';
 export type { HttpHandler, HttpRequest, HttpResponder } from './http/exchange.ts';
 export { type RpcServerOptions } from './options.ts';
-export { type ListenOptions, RpcServer } from './server.ts';
+export type { ListenOptions } from './accepted-socket.ts';
+export { RpcServer } from './server.ts';
 export type { TlsOptions } from './tls.ts';

@@ -6,16 +6,16 @@ import type { Logger } from '../base/logger.ts';
 import { resourceShares } from '../base/resource-shares.ts';
 import type { Clock } from '../base/world.ts';
 import { connectionBudget } from '../platform/connections/connection-budget.ts';
-import { activityOf, type Activity } from '../platform/connections/victims.ts';
+import { activityOf } from '../platform/connections/victims.ts';
 import { LISTEN_BACKLOG } from '../platform/http.ts';
 import { memoryLimits } from '../platform/memory/memory-limits.ts';
 import {
-  Admission,
-  isStillAccepted,
-  type Acceptance,
-  type Admitted,
-  type Security,
-} from './admission.ts';
+  acceptanceOf,
+  isAccepted,
+  type AcceptedSocket,
+  type ListenOptions,
+} from './accepted-socket.ts';
+import { Admission, type Admitted } from './admission.ts';
 import { Dispatcher } from './grpc/dispatch.ts';
 import type { CallEnvironment, MethodEntry } from './grpc/environment.ts';
 import { Connection, type PeerInfo } from './h2/connection.ts';
@@ -35,29 +35,6 @@ import { limitWrites } from './memory/short-writes.ts';
 import { type RpcServerOptions, grpcOverheadBytes } from './options.ts';
 import { withSlowCallLog } from './slow-calls.ts';
 import { sniff } from './sniff.ts';
-import type { TlsOptions } from './tls.ts';
-
-/** A TCP host and port (0 for any free port), or a Unix socket. */
-export interface ListenOptions {
-  readonly host?: string;
-  readonly port?: number;
-  readonly socketPath?: string;
-  readonly tls?: TlsOptions;
-  /** Called for each new connection. Overrides `tls`. */
-  readonly acceptance?: () => Acceptance;
-  /** Takes the HTTP/2 connections, which are then not served. */
-  readonly onHttp2?: (socket: Socket) => void;
-}
-
-/** The state of an accepted socket. */
-interface AcceptedSocket {
-  readonly options: ListenOptions;
-  /** Undefined until the connection is admitted. */
-  security: Security | undefined;
-  /** Undefined for HTTP/1.1. */
-  connection: Connection | undefined;
-  activity: () => Activity;
-}
 
 const PREFACE_TIMEOUT_MS = 30_000;
 /** As defined in RFC 9113 section 6.5.2. */
@@ -319,13 +296,4 @@ function observerOf(options: RpcServerOptions) {
   const { observer, warningUnaryRequestMs, logger, slowCallFields } = options;
   if (warningUnaryRequestMs === undefined) return observer;
   return withSlowCallLog(observer, warningUnaryRequestMs, logger, slowCallFields);
-}
-
-function acceptanceOf({ acceptance, tls }: ListenOptions): Acceptance {
-  return acceptance === undefined ? { plain: tls === undefined, tls } : acceptance();
-}
-
-/** A connection that is not admitted yet is checked on admission. */
-function isAccepted({ options, security }: AcceptedSocket): boolean {
-  return security === undefined || isStillAccepted(security, acceptanceOf(options));
 }
