@@ -10,7 +10,7 @@ import {
   type StandbyState,
 } from '../base/index.ts';
 import { parsePromotion } from '../backup/archive/promotions.ts';
-import { hasStandby, type ClusterConfig } from '../cluster-config/index.ts';
+import { hasStandby, quotaBytes, type ClusterConfig } from '../cluster-config/index.ts';
 import { realWorld } from '../platform/index.ts';
 import { openSource } from '../recovery/standby/open-source.ts';
 import { PrimaryWatch, type Primary } from '../recovery/standby/primary-watch.ts';
@@ -187,6 +187,7 @@ export class LocalRole {
       logger: this.loggerOf('standby'),
       cluster: state.name,
       source,
+      quotaBytes: () => quotaBytes(host.config.storage.quota),
       settings: () =>
         Promise.resolve({
           promote: host.config.standby.promote,

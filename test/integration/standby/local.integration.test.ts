@@ -144,3 +144,27 @@ test(
   },
   TIMEOUT_MS,
 );
+
+test(
+  'a standby reclaims the space that its source has reclaimed, and so starts below its quota',
+  async () => {
+    const storage = { quota: '16MiB', autoDefragment: false };
+    await using sites = await createSites({ members: 1, mode: 'plain', settings: { storage } });
+    const { east, west } = sites;
+    await startSites(sites);
+    using before = clientOf(east);
+    const value = 'v'.repeat(1024 * 1024);
+    await expect(async () => {
+      for (let i = 0; i < 40; i++) await before.put(`large/${i}`, value);
+    }).rejects.toThrow('database space exceeded');
+    const { revision } = await before.delete('large/', { prefix: true });
+    await east.binnacle('ctl', 'compact', '--physical', String(revision));
+    await east.binnacle('ctl', 'defrag');
+    await east.binnacle('ctl', 'alarm', 'disarm');
+
+    await move(east, west);
+    using after = clientOf(west);
+    await expect(after.put('next', value)).resolves.toBeDefined();
+  },
+  TIMEOUT_MS,
+);

@@ -77,6 +77,8 @@ export class Pod {
       world: { clock, random, disk: gatedDisk(host.disk.mount().disk, clock) },
       logger: site.loggerOf(host.name),
       dataDir: DATA_DIR,
+      // Every copy is near it, so that faults also interrupt defragmentations.
+      quotaBytes: () => 1,
       cluster: site.name,
       name: host.name,
       source: from && {

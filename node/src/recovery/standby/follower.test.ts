@@ -1,5 +1,5 @@
 // One member's copy, against an archive that a real state machine has written.
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { timestampRequest } from '../../apply/index.ts';
 import { SILENT_LOGGER } from '../../base/index.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
@@ -7,9 +7,12 @@ import { sealingKey, type SealingKey } from '../../backup/encryption.ts';
 import { BackupError } from '../../backup/errors.ts';
 import { updateManifest } from '../../backup/manifest-store.ts';
 import { realClock, realRandom } from '../../platform/index.ts';
+import { Backend } from '../../storage/index.ts';
+import { CompactionRequest } from '../../wire/gen/rpc.ts';
 import { ArchivedCluster, at, valuesOf } from '../testing/archived-cluster.ts';
 import { Follower } from './follower.ts';
 
+const QUOTA_BYTES = 1024 * 1024;
 const SECOND = { id: '0002-00000000', previous: '0001-00000000' };
 
 async function following(key?: SealingKey) {
@@ -27,6 +30,7 @@ async function following(key?: SealingKey) {
     world: { clock, random: realRandom, disk },
     logger: SILENT_LOGGER,
     dataDir: '/volume/data',
+    quotaBytes: () => QUOTA_BYTES,
   };
   const keys = { current: key };
   const { destination } = cluster;
@@ -52,6 +56,13 @@ async function following(key?: SealingKey) {
     async write(key: string, seconds: number) {
       cluster.put(key, '1');
       await cluster.upload(seconds);
+    },
+    /** Also closes the copy. */
+    async sizeOfCopyBytes() {
+      const { replay } = (await follower.release())!;
+      const { sizeBytes } = replay.backend;
+      await replay.close();
+      return sizeBytes;
     },
     /** Also restarts the member. */
     async keysInCopy() {
@@ -237,4 +248,38 @@ test('it keeps its source when another cluster starts to use the destination', a
   await standby.keysInCopy();
   await standby.disk.removeDirectory('/volume/standby');
   expect((await standby.step()).problem).toMatch(/\(shop, other\).*standby.from.cluster/);
+});
+
+test('it reclaims space near the quota, and follows while that fails', async () => {
+  const standby = await following();
+  const { cluster, disk } = standby;
+  cluster.put('large', 'v'.repeat(QUOTA_BYTES));
+  await cluster.upload(11);
+  await standby.step();
+  cluster.delete('large');
+  cluster.put('b', '1');
+  const { revision } = cluster.state.store;
+  cluster.apply({ compaction: CompactionRequest.create({ revision }) });
+  await standby.write('c', 40);
+
+  const rename = vi.spyOn(disk, 'rename');
+  rename.mockRejectedValue(Object.assign(new Error('the file is busy'), { code: 'EBUSY' }));
+  await standby.step();
+  await standby.write('d', 60);
+  expect(await standby.step()).toMatchObject({ revision: revision + 2, problem: '' });
+  expect(rename).toHaveBeenCalledOnce();
+  rename.mockRestore();
+
+  await standby.step(400);
+  expect(await standby.sizeOfCopyBytes()).toBeLessThan(QUOTA_BYTES / 4);
+  expect(await standby.keysInCopy()).toBe('a,b,c,d');
+});
+
+test('it does not write while its source is idle', async () => {
+  const standby = await following();
+  await standby.step();
+  const commit = vi.spyOn(Backend.prototype, 'commitNow');
+  await standby.step();
+  expect(commit).not.toHaveBeenCalled();
+  commit.mockRestore();
 });

@@ -28,6 +28,7 @@ const WAITING_INTERVAL_MS = 1_000;
 const BASE_RETRY_MS = 5 * 60_000;
 /** A destination may list a segment late, or fail a request. That is not worth a report. */
 const PROBLEM_GRACE_MS = 10_000;
+const DEFRAGMENTATION_RETRY_MS = 5 * 60_000;
 const TRANSIENT_ERRORS = ['Destination', 'NotFound', 'Interrupted', 'Key'] as const;
 /** An idle source archives a timestamp well within this time. */
 const SOURCE_SILENCE_MS = 1.4 * IDLE_TIMESTAMP_MS;
@@ -38,13 +39,18 @@ export interface StandbySource extends Selection {
   readonly key: () => Promise<SealingKey | undefined>;
 }
 
+export interface FollowerPlace extends Place {
+  /** The --quota-backend-bytes with which the member would serve. */
+  quotaBytes(): number;
+}
+
 export class Follower {
   readonly watched: WatchedSource;
   /** Why the last step did not reach the end of the source's archive; empty if it did. */
   problem = '';
   /** The promotions that the source's destination has announced. */
   announced: readonly PromotionMark[] = [];
-  private readonly place: Place;
+  private readonly place: FollowerPlace;
   private readonly source: StandbySource;
   private readonly promotions = new Promotions();
   private copy: Copy | undefined;
@@ -58,12 +64,13 @@ export class Follower {
   /** What the last check has found. It holds until the next one. */
   private obstacle: { readonly problem: string; readonly sinceMs?: number } | undefined;
   private failedBase = { name: '', untilMs: 0 };
+  private reclaimDueMs = -Infinity;
   private restoring = '';
   /** When the copy last advanced or was current. */
   private workedAtMs = -Infinity;
   private reported = '';
 
-  constructor(place: Place, source: StandbySource) {
+  constructor(place: FollowerPlace, source: StandbySource) {
     this.place = place;
     this.source = source;
     this.watched = new WatchedSource(source.destination, place.world.clock);
@@ -149,6 +156,7 @@ export class Follower {
         isFinal || world.clock.monotonicMs() >= this.checkDueMs,
         limitIndex,
       );
+      await this.reclaimSpace();
       this.problem = this.obstacle?.problem ?? '';
     } catch (error) {
       this.problem = messageOf(error);
@@ -158,6 +166,16 @@ export class Follower {
     const hasAdvanced = this.held?.origin.point.id !== before && this.obstacle === undefined;
     if (this.problem === '' || hasAdvanced) this.workedAtMs = nowMs;
     this.report(nowMs - this.workedAtMs < PROBLEM_GRACE_MS ? '' : this.problem);
+  }
+
+  /** A failure leaves the copy usable, or else fails the next step. */
+  private async reclaimSpace(): Promise<void> {
+    const { world, logger } = this.place;
+    if (world.clock.monotonicMs() < this.reclaimDueMs) return;
+    await this.copy?.replay.reclaimSpace(this.place.quotaBytes()).catch((error: unknown) => {
+      this.reclaimDueMs = world.clock.monotonicMs() + DEFRAGMENTATION_RETRY_MS;
+      logger.warn('failed to defragment the copy; retrying later', { error: messageOf(error) });
+    });
   }
 
   private report(problem: string): void {

@@ -74,6 +74,7 @@ function siteOf(
     logger,
     source,
     dataDir: deps.configNow().dataDir,
+    quotaBytes: () => deps.configNow().quotaBackendBytes,
     cluster: `${pods.namespace}/${pods.statefulSet}`,
     name: pods.nameOf(pods.ordinal),
     settings: () => settingsOf(deps),

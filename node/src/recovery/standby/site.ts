@@ -1,11 +1,10 @@
 // What a member's standby code needs from the place where its cluster runs: Kubernetes, a local
 // supervisor or the simulation.
 import type { Promotion, StandbyState } from '../../base/index.ts';
-import type { Place } from './copy.ts';
-import type { StandbySource } from './follower.ts';
+import type { FollowerPlace, StandbySource } from './follower.ts';
 import type { StandbySettings } from './role.ts';
 
-export interface Site extends Place {
+export interface Site extends FollowerPlace {
   /** NAMESPACE/NAME, or NAME outside Kubernetes. */
   readonly cluster: string;
   /** The member's name. */

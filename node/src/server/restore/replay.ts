@@ -19,6 +19,7 @@ import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import { CHECKPOINT_FROM_BYTES } from '../data-dir/stores.ts';
 import { prepareDatabase } from '../member/new-database.ts';
 import { StorageVersion } from '../member/storage-version.ts';
+import { canShrink, isTight } from '../space/plan.ts';
 import { NextRevision, withoutKeyWrites } from './same-revision.ts';
 
 const NO_QUOTA = -1;
@@ -51,6 +52,7 @@ export class Replay {
   private readonly failures: readonly unknown[];
   private isBeforeNextRevision = false;
   private compactedSizeBytes: number;
+  private reclaimedIndex: number | undefined;
 
   /**
    * Opens the database at `path`, which is modified in place.
@@ -186,7 +188,28 @@ export class Replay {
     if (this.failures.length > 0) throw this.failures[0];
     const { share, minBytes } = GROWTH_BEFORE_COMPACTION;
     const grownBytes = this.backend.sizeInUseBytes - this.compactedSizeBytes;
-    if (grownBytes < Math.max(this.compactedSizeBytes * share, minBytes)) return;
+    if (grownBytes >= Math.max(this.compactedSizeBytes * share, minBytes)) await this.compact();
+  }
+
+  /**
+   * The log has no entry for a defragmentation. Without one, a member that starts on this database
+   * would reject writes after its source had once been full.
+   * @param configuredQuotaBytes as in --quota-backend-bytes
+   */
+  async reclaimSpace(configuredQuotaBytes: number): Promise<void> {
+    const { backend, index } = this;
+    if (index === this.reclaimedIndex) return;
+    const { limitBytes } = new Quota(configuredQuotaBytes, () => backend.sizeBytes);
+    // The size does not include uncommitted writes.
+    await backend.commitNow();
+    if (isTight(backend.sizeBytes, limitBytes)) {
+      await this.compact();
+      if (canShrink(backend.sizeBytes, backend.sizeInUseBytes)) await backend.defragment();
+    }
+    this.reclaimedIndex = index;
+  }
+
+  private async compact(): Promise<void> {
     if (!this.store.hasUnfinishedCompaction) return;
     await this.store.runDeferredCompaction();
     await this.backend.commitNow();

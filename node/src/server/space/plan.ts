@@ -39,6 +39,13 @@ const NOTHING: SpaceStep = { kind: 'nothing' };
 
 const mayTry = (member: MemberSpace): boolean => !member.isTried && !member.cannotDefragment;
 
+/** Leaves too little headroom for writes: the NOSPACE alarm is near, or would return immediately. */
+export const isTight = (sizeBytes: number, quotaBytes: number): boolean =>
+  sizeBytes > 0.9 * quotaBytes;
+
+export const canShrink = (sizeBytes: number, inUseBytes: number): boolean =>
+  inUseBytes <= 0.9 * sizeBytes;
+
 export function planSpace(view: SpaceView): SpaceStep {
   const members = view.members.filter((member) => member !== undefined);
   // Defragment one member at a time, and only while all members are available.
@@ -65,18 +72,16 @@ function whileServing({ quotaBytes }: SpaceView, members: readonly MemberSpace[]
 
 function whileFull(view: SpaceView, members: readonly MemberSpace[]): SpaceStep {
   const { quotaBytes, maxRequestBytes, compactTo, isSettling } = view;
-  // Leave headroom for writes, or the alarm returns immediately.
-  const isTight = ({ sizeBytes }: MemberSpace): boolean => sizeBytes > 0.9 * quotaBytes;
   // A large write raises the alarm further below the quota, and its client will retry it.
   const crowded = members.filter(
-    (member) => isTight(member) || member.sizeBytes + maxRequestBytes >= quotaBytes,
+    ({ sizeBytes }) => isTight(sizeBytes, quotaBytes) || sizeBytes + maxRequestBytes >= quotaBytes,
   );
   if (crowded.length === 0) return { kind: 'disarm' };
   if (compactTo !== undefined) return { kind: 'compact', revision: compactTo };
   if (isSettling) return NOTHING;
-  const next = crowded.find((one) => mayTry(one) && one.inUseBytes <= 0.9 * one.sizeBytes);
+  const next = crowded.find((one) => mayTry(one) && canShrink(one.sizeBytes, one.inUseBytes));
   if (next !== undefined) return { kind: 'defragment', id: next.id };
   // If only the largest writes do not fit, allow the others.
-  const tight = crowded.find(isTight);
+  const tight = crowded.find(({ sizeBytes }) => isTight(sizeBytes, quotaBytes));
   return tight === undefined ? { kind: 'disarm' } : { kind: 'give-up', id: tight.id };
 }
