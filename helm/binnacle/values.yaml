@@ -622,8 +622,8 @@ standby:
   # forced does not wait, and loses the writes that were not archived; it also undoes stepDownFor.
   # One of none, planned, forced.
   promote: none
-  # Stop serving clients permanently, so that this standby can be promoted: NAMESPACE/NAME (NAME for
-  # a local cluster). Removing the setting does not undo it.
+  # Stop serving clients permanently, so that this standby can be promoted: NAMESPACE/NAME, or NAME
+  # if both clusters are local. Removing the setting does not undo it.
   stepDownFor: ""
 
 # Automatic compaction of key history.

@@ -1133,8 +1133,8 @@ export interface StandbyArgs {
    */
   promote?: Input<Promotion>;
   /**
-   * Stop serving clients permanently, so that this standby can be promoted: NAMESPACE/NAME
-   * (NAME for a local cluster). Removing the setting does not undo it.
+   * Stop serving clients permanently, so that this standby can be promoted: NAMESPACE/NAME, or
+   * NAME if both clusters are local. Removing the setting does not undo it.
    */
   stepDownFor?: Input<string>;
 }

@@ -77,7 +77,7 @@ The result is JSON with env, envFrom, volumes, volumeMounts and labels.
 {{- end }}
 {{- end }}
 
-{{- /* As standbyProblems in node/src/cluster-config/backup-checks.ts. */}}
+{{- /* As standbyProblems and podBackupProblems in node/src/cluster-config/backup-checks.ts. */}}
 {{- define "binnacle.checkStandby" -}}
 {{- $found := list }}
 {{- $own := printf "%s/%s" .Release.Namespace (include "binnacle.fullname" .) }}
@@ -92,6 +92,10 @@ The result is JSON with env, envFrom, volumes, volumeMounts and labels.
 {{- $found = append $found
       "standby.from: names this cluster's own backups, which it would prune after a promotion; set standby.from.cluster to the source, or give each cluster its own prefix or path" }}
 {{- end }}
+{{- end }}
+{{- if and .Values.standby.stepDownFor (not (contains "/" .Values.standby.stepDownFor)) }}
+{{- $found = append $found
+      "standby.stepDownFor: has no namespace, so no standby on Kubernetes could take over; write NAMESPACE/NAME, such as west/binnacle" }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}

@@ -58,6 +58,7 @@ export const STANDBY: readonly ClusterConfigInput[] = [
 ];
 
 export const STANDBY_CONTRADICTIONS: readonly ClusterConfigInput[] = [
+  { backup: archived, standby: { stepDownFor: 'west' } },
   { backup: archived, standby: { from: { destination: { kind: 'backup' } } } },
   { backup: archived, standby: { from: { destination: { kind: 's3', s3 } } } },
   {

@@ -32,6 +32,6 @@ export const standby = section({
       'Promote this standby. planned waits until the source has stepped down for it, and loses nothing. forced does not wait, and loses the writes that were not archived; it also undoes stepDownFor.',
     ),
   stepDownFor: clusterName.describe(
-    'Stop serving clients permanently, so that this standby can be promoted: NAMESPACE/NAME (NAME for a local cluster). Removing the setting does not undo it.',
+    'Stop serving clients permanently, so that this standby can be promoted: NAMESPACE/NAME, or NAME if both clusters are local. Removing the setting does not undo it.',
   ),
 });
