@@ -36,6 +36,7 @@ beforeEach(async () => {
   notices.add({ notice: (level, text) => heard.push(`${level}: ${text}`) });
   const prepared = { config, configText: '', state, lock: { release: () => Promise.resolve() } };
   supervisor = new Supervisor({ paths, prepared, notices, detached: false });
+  supervisor.runsMembers = true;
 });
 afterEach(async () => {
   await supervisor.stop();
