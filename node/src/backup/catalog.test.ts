@@ -1,7 +1,13 @@
 // Listing and selecting backups.
 import { describe, expect, test } from 'vitest';
-import { choose, loadCatalog } from './catalog.ts';
-import { manifestObject, manifestText, parseManifest, type Manifest } from './manifest.ts';
+import { choose, loadCatalog, unusableAfter } from './catalog.ts';
+import {
+  dataObject,
+  manifestObject,
+  manifestText,
+  parseManifest,
+  type Manifest,
+} from './manifest.ts';
 import { prune } from './prune.ts';
 import { MemoryDestination } from './testing/memory-destination.ts';
 import { VERIFIED, manifestAt } from './testing/manifests.ts';
@@ -31,6 +37,20 @@ test('data without a manifest and unrelated files are not backups', async () => 
   expect(catalog.backups.map(({ name }) => name)).toEqual([NEW.name, OLD.name]);
   expect(catalog.orphans.map(({ name }) => name)).toEqual(['20261121T101010Z-abcdef.snapshot']);
   expect(catalog.unreadable).toMatchObject([{ object: '20261121T111111Z-abcdef.json' }]);
+});
+
+test('backups of one second are ordered by their start, not by their random suffix', async () => {
+  const at = (ms: number, suffix: string, more = {}) => {
+    const name = `20261121T000000Z-${suffix}`;
+    const data = { ...OLD.data, object: dataObject(name, false) };
+    return manifestAt(`2026-11-21T00:00:00.${ms}Z`, { name, data, ...more });
+  };
+  const first = at(100, 'ffffff');
+  const second = at(200, 'aaaaaa', { verified: VERIFIED });
+  const third = at(300, '111111');
+  const catalog = await loadCatalog(await destinationWith(first, second, third));
+  expect(catalog.backups).toEqual([third, second, first]);
+  expect(unusableAfter(catalog, {}, second)).toEqual([third]);
 });
 
 test('selects the newest verified backup, overall or up to a time or revision', async () => {

@@ -7,7 +7,7 @@ import {
 } from './destinations/destination.ts';
 import { correctedDates, redated } from './dates.ts';
 import { BackupError, isBackupError } from './errors.ts';
-import { backupOf, manifestObject, startedAtMs, type Manifest } from './manifest.ts';
+import { backupOf, compareStarts, manifestObject, startedAtMs, type Manifest } from './manifest.ts';
 import { loadManifest } from './manifest-store.ts';
 import { backupsToChooseFrom, isOwnedBy, type Owner } from './owner.ts';
 import { isAhead } from './retention.ts';
@@ -101,7 +101,7 @@ export async function catalogOf(
   const storedAtMs = new Map(objects.map(({ name, modifiedAtMs }) => [name, modifiedAtMs]));
   const correctedDatesMs = correctedDates(backups, storedAtMs);
   const sortKeyOf = ({ name }: Manifest): number => correctedDatesMs.get(name) ?? startedAtMs(name);
-  backups.sort((a, b) => sortKeyOf(b) - sortKeyOf(a) || (a.name < b.name ? 1 : -1));
+  backups.sort((a, b) => sortKeyOf(b) - sortKeyOf(a) || compareStarts(b, a));
   const orphans = ours
     .filter(({ isManifest, name }) => !isManifest && !names.has(name))
     .map(({ object }) => object);
@@ -218,7 +218,8 @@ export function choose(
 /** The newer backups that suit the choice, but have failed or are not verified. */
 export function unusableAfter({ backups }: Catalog, choice: Choice, chosen: Manifest): Manifest[] {
   return backups
-    .filter((one) => isOwnedBy(one, chosen.cluster) && one.name > chosen.name && fits(one, choice))
+    .filter((one) => isOwnedBy(one, chosen.cluster) && fits(one, choice))
+    .filter((one) => compareStarts(one, chosen) > 0)
     .filter(
       ({ failed, verified }) => failed !== null || (verified === null && !choice.allowUnverified),
     );

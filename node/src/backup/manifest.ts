@@ -150,6 +150,15 @@ export function startedAtMs(name: string): number {
   return time ? Date.parse(`${time[1]}-${time[2]}-${time[3]}:${time[4]}:${time[5]}`) : NaN;
 }
 
+/** A name has only whole seconds, and its suffix is random. */
+export function compareStarts(a: Manifest, b: Manifest): number {
+  return (
+    startedAtMs(a.name) - startedAtMs(b.name) ||
+    Date.parse(a.savedAt) - Date.parse(b.savedAt) ||
+    Number(a.name > b.name) - Number(a.name < b.name)
+  );
+}
+
 export function manifestObject(name: string): string {
   return `${name}${SUFFIX}`;
 }
