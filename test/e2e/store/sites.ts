@@ -57,7 +57,20 @@ export async function shareCas(...sites: Store[]): Promise<void> {
 }
 
 /** Installs `east` as the primary, and a standby of it with the same installer. */
-export async function withStandby<Site extends Store<Helm | Pulumi>>(
+export const withStandby = <Site extends Store<Helm | Pulumi>>(
+  east: Site,
+  story: (west: Site) => Promise<void>,
+): Promise<void> =>
+  withSecondSite(east, async (west) => {
+    await Promise.all([east.install(), deploy(west, { standby: following(east) })]);
+    await west.restartClients();
+    await shareCas(east, west);
+    await untilFollows(west, east);
+    await story(west);
+  });
+
+/** Configures both sites to archive, and installs neither. */
+export async function withSecondSite<Site extends Store<Helm | Pulumi>>(
   east: Site,
   story: (west: Site) => Promise<void>,
 ): Promise<void> {
@@ -76,10 +89,6 @@ export async function withStandby<Site extends Store<Helm | Pulumi>>(
       await createBackupSecret(site.namespace, s3);
       await site.configure({ backup: { ...archive, destination } });
     }
-    await Promise.all([east.install(), deploy(west, { standby: following(east) })]);
-    await west.restartClients();
-    await shareCas(east, west);
-    await untilFollows(west, east);
     await story(west);
     await west.installer.assertNoDiff();
   } catch (error) {
