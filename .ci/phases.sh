@@ -35,7 +35,7 @@ has() { command -v "$1" >/dev/null; }
 repeats() { [ -n "$REPETITIONS" ]; }
 is_root() { [ "$(id -u)" = 0 ]; }
 oracles() { step test/conformance/build-oracles.sh "$@"; }
-require_go() { has go || skip "Go 1.26 or later is required to build etcd's tools"; }
+require_go() { has go || skip "Go 1.27 or later is required to build etcd's tools"; }
 
 require_history() {
   [ "$(git rev-parse --is-shallow-repository 2>&1)" = false ] ||

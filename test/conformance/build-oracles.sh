@@ -20,7 +20,7 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
 bin=$cache/bin
-command -v go >/dev/null || { echo "build-oracles.sh: Go 1.26 or later is needed" >&2; exit 1; }
+command -v go >/dev/null || { echo "build-oracles.sh: Go 1.27 or later is needed" >&2; exit 1; }
 mkdir -p "$bin"
 # Two runs at once would build everything twice: the second waits for the first.
 exec 9>"$cache/build.lock"

@@ -1,6 +1,6 @@
 module binnacle.conformance/argo
 
-go 1.26.8
+go 1.27.0
 
 require (
 	github.com/argoproj/gitops-engine v0.7.3

@@ -1,6 +1,6 @@
 module binnacle.conformance/cosign
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/sigstore/cosign/v3/cmd/cosign
 

@@ -10,7 +10,7 @@ here=$(cd "$(dirname "$0")" && pwd -P)
 cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
 program=$cache/bin/robustness.test
 command -v go >/dev/null ||
-  { echo "robustness/build.sh: Go 1.26 or later is required" >&2; exit 1; }
+  { echo "robustness/build.sh: Go 1.27 or later is required" >&2; exit 1; }
 mkdir -p "$cache/bin" "$cache/robustness/run"
 exec 9>"$cache/robustness/build.lock"
 flock 9
