@@ -25,7 +25,8 @@ const commandsUnder = (title: string): string =>
 /** As the administrator, because the commands use both namespaces. */
 function type(commands: string, east: Store, west: Store): Promise<string> {
   const namespaces = { east: east.namespace.namespace, west: west.namespace.namespace };
-  const shell = { cwd: east.namespace.directory, env: process.env };
+  const { directory, kubeconfig } = east.namespace;
+  const shell = { cwd: directory, env: { ...process.env, KUBECONFIG: kubeconfig } };
   return runInTerminal(withValues(commands, namespaces), shell);
 }
 
