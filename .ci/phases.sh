@@ -66,10 +66,7 @@ install_packages() {
     echo "not installing system packages, which requires root and apt-get"
     return
   fi
-  python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3 python3-venv)
   has chromium || packages+=(chromium)
-  has javac || packages+=(default-jdk-headless)
-  has mvn || packages+=(maven)
   compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || has initdb || packages+=(postgresql)
   for package in "${packages[@]}"; do
     dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' ||

@@ -34,7 +34,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 22
+          node-version: 26
       - if: matrix.command == 'start'
         run: .ci/quick-start
       - if: matrix.command == 'test'
@@ -69,7 +69,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 22
+          node-version: 26
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version-file: test/conformance/go.mod
@@ -79,6 +79,12 @@ jobs:
         uses: pulumi/actions@8582a9e8cc630786854029b4e09281acd6794b58 # v6.6.1
       - if: matrix.phases == 'e2e' || matrix.phases == 'manual'
         run: sudo apt-get update -qq
+      # The runner image's are too old. etcd-client-py has no build for Python 3.15.
+      - name: Install GCC, Java and Python
+        run: |
+          "$CONDA/bin/conda" create -qy -p "$RUNNER_TEMP/tools" --override-channels -c conda-forge \
+            gcc=16 openjdk=25 python=3.14
+          echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
       - name: Install the control plane
         run: |
           for name in kube-apiserver kube-scheduler; do

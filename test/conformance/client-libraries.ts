@@ -43,12 +43,13 @@ const CLIENTS = {
   python: IN_PYTHON,
   gateway: IN_PYTHON,
   // python-etcd3 needs an old protobuf, and Patroni is another version than in `gateway`.
-  'python-other': IN_PYTHON,
+  // etcd-client-py has no build for Python 3.15.
+  'python-other': { ...IN_PYTHON, pins: ['requirements.txt', '.python-version'] },
   java: {
     pins: ['pom.xml', 'src/Matrix.java'],
     install: (directory) => [
       ['mvn', '-q', '-B', '-f', directory, 'dependency:copy-dependencies', '-DoutputDirectory=lib'],
-      ['javac', '-cp', 'lib/*', '-d', 'classes', 'src/Matrix.java'],
+      ['javac', '--release', '25', '-cp', 'lib/*', '-d', 'classes', 'src/Matrix.java'],
     ],
   },
 } satisfies Record<string, Client>;

@@ -24,7 +24,6 @@
 #include <net/if_arp.h>
 #include <poll.h>
 #include <sched.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -113,8 +112,8 @@ static void emit(const unsigned char *bytes, int length, int to, uint64_t due_us
     if (write(taps[to], bytes, length) == length) stats.carried++;
     return;
   }
-  struct frame *frame = queued < MAX_QUEUED ? malloc(sizeof *frame) : NULL;
-  if (frame == NULL) return;
+  struct frame *frame = queued < MAX_QUEUED ? malloc(sizeof *frame) : nullptr;
+  if (frame == nullptr) return;
   frame->due_us = due_us;
   frame->order = order++;
   frame->to = to;
@@ -250,7 +249,7 @@ static bool read_commands(void) {
   length += got;
   text[length] = 0;
   char *line = text, *end;
-  for (; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+  for (; (end = strchr(line, '\n')) != nullptr; line = end + 1) {
     *end = 0;
     obey(line);
   }
@@ -274,7 +273,7 @@ static void run(void) {
       uint64_t wait_us = queue[0]->due_us - now;
       wait = (struct timespec){wait_us / MILLION, wait_us % MILLION * 1000};
     }
-    if (ppoll(polled, ports + 1, queued > 0 ? &wait : NULL, NULL) < 0 && errno != EINTR)
+    if (ppoll(polled, ports + 1, queued > 0 ? &wait : nullptr, nullptr) < 0 && errno != EINTR)
       fail("poll");
     if (polled[0].revents != 0 && !read_commands()) return;
     for (int i = 0; i < ports; i++) {
@@ -285,7 +284,7 @@ static void run(void) {
 
 int main(int count, char **arguments) {
   if (count != 4) return 2;
-  random_state = strtoull(arguments[1], NULL, 10) * 2 + 1;
+  random_state = strtoull(arguments[1], nullptr, 10) * 2 + 1;
   const char *prefix = arguments[2];
   int members = atoi(arguments[3]);
   if (members < 1 || members >= MAX_PORTS) return 2;
@@ -299,7 +298,7 @@ int main(int count, char **arguments) {
   }
   if (setns(home, CLONE_NEWNET) != 0) fail("the way back");
   open_tap(0, prefix, members);
-  setvbuf(stdout, NULL, _IOLBF, 0);
+  setvbuf(stdout, nullptr, _IOLBF, 0);
   printf("ready");
   for (int i = 1; i <= members; i++) printf(" %d", namespaces[i]);
   printf("\n");

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const FLAGS = ['-std=gnu11', '-O2', '-Wall', '-Wextra', '-Werror'];
+const FLAGS = ['-std=gnu23', '-O2', '-Wall', '-Wextra', '-Werror'];
 const SOURCES = {
   'lossy-disk.so': {
     files: ['lossy-disk.c', 'lossy-files.c', 'lossy-names.c'],
@@ -17,7 +17,7 @@ const SOURCES = {
 /** Returns the reason if nothing can be compiled here. */
 export function noCompiler(): string | undefined {
   const { status } = spawnSync('gcc', ['--version']);
-  return status === 0 ? undefined : 'no C compiler: apt-get install gcc libc6-dev';
+  return status === 0 ? undefined : 'no C compiler: install GCC 16';
 }
 
 export interface Built extends Disposable {

@@ -46,14 +46,14 @@ static void prepare(void) {
   *(void **)&raw_call = dlsym(RTLD_NEXT, "syscall");
   root = getenv("LOSSY_DISK_ROOT");
   state = getenv("LOSSY_DISK_STATE");
-  if (root == NULL || state == NULL) return;
+  if (root == nullptr || state == nullptr) return;
   root_length = strlen(root);
   char path[PATH_MAX];
   snprintf(path, sizeof path, "%s/control", state);
   int fd = raw_call(SYS_openat, AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
   if (fd < 0) give_up("no control file");
   void *mapped =
-      (void *)raw_call(SYS_mmap, NULL, sizeof *control, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+      (void *)raw_call(SYS_mmap, nullptr, sizeof *control, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
   if (mapped == MAP_FAILED) give_up("mmap of the control file");
   raw_call(SYS_close, fd);
   control = mapped;
@@ -67,7 +67,7 @@ void unlock(void) { pthread_mutex_unlock(&mutex); }
 /** Absolute, without a look at symbolic links; false when it lies elsewhere. */
 bool tracked_path(int directory, const char *path, char out[PATH_MAX]) {
   ready();
-  if (root == NULL || path == NULL) return false;
+  if (root == nullptr || path == nullptr) return false;
   if (path[0] == '/') {
     snprintf(out, PATH_MAX, "%s", path);
   } else {
@@ -148,7 +148,7 @@ int sync_tracked(uint64_t inode) {
   if (control->sync_delay_us > 0) {
     struct timespec delay = {control->sync_delay_us / 1000000,
                              control->sync_delay_us % 1000000 * 1000};
-    RAW(SYS_nanosleep, &delay, NULL);
+    RAW(SYS_nanosleep, &delay, nullptr);
   }
   lock();
   control->syncs++;
@@ -161,7 +161,7 @@ int sync_tracked(uint64_t inode) {
     record.kind = RECORD_FAILED_SYNC;
     result = -1;
   }
-  if (control->is_lying == 0) append(record, NULL, NULL, NULL);
+  if (control->is_lying == 0) append(record, nullptr, nullptr, nullptr);
   end_change(crash);
   unlock();
   if (result != 0) errno = EIO;

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
@@ -63,7 +62,7 @@ struct record {
 extern long (*raw_call)(long, ...);
 extern struct control *control;
 /** The kernel itself: libc's own functions lead back here. */
-#define RAW(...) (raw_call == NULL ? ready() : (void)0, raw_call(__VA_ARGS__))
+#define RAW(...) (raw_call == nullptr ? ready() : (void)0, raw_call(__VA_ARGS__))
 
 void ready(void);
 void lock(void);

@@ -63,7 +63,7 @@ static void keep(int fd, enum kind kind, const struct stat *info, off_t from, of
     record.second = length;
     record.data_length = is_zero(old, there) ? 0 : there;
     // Zeros that are cut off come back with the size.
-    if (kind != RECORD_CUT || record.data_length > 0) append(record, NULL, NULL, old);
+    if (kind != RECORD_CUT || record.data_length > 0) append(record, nullptr, nullptr, old);
     free(old);
   }
   if (reader != fd) RAW(SYS_close, reader);
@@ -183,7 +183,7 @@ int truncate_tracked(int fd, off_t size) {
     keep(fd, RECORD_CUT, &info, size, info.st_size);
     struct record record = {
         .kind = RECORD_TRUNCATE, .inode = info.st_ino, .first = size, .third = info.st_size};
-    append(record, NULL, NULL, NULL);
+    append(record, nullptr, nullptr, nullptr);
     result = RAW(SYS_ftruncate, fd, size);
   }
   end_change(crash);

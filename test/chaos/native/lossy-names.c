@@ -34,7 +34,7 @@ static int open_tracked(const char *path, int flags, mode_t mode) {
       const char *name;
       struct record record = {.kind = RECORD_CREATE, .inode = info.st_ino};
       record.directory = directory_of(path, &name);
-      append(record, name, NULL, NULL);
+      append(record, name, nullptr, nullptr);
     } else if (cuts) {
       truncate_tracked(fd, 0);
     }
@@ -93,7 +93,7 @@ int mkdirat(int directory, const char *path, mode_t mode) {
     const char *name;
     struct record record = {.kind = RECORD_MAKE, .inode = info.st_ino};
     record.directory = directory_of(full, &name);
-    append(record, name, NULL, NULL);
+    append(record, name, nullptr, nullptr);
   }
   end_change(crash);
   unlock();
@@ -116,7 +116,7 @@ int unlinkat(int directory, const char *path, int flags) {
     record.directory = directory_of(full, &name);
     if (!is_directory && (record.first = bury(full)) == 0)
       give_up("an unlinked file can't be kept");
-    append(record, name, NULL, NULL);
+    append(record, name, nullptr, nullptr);
   }
   int result = RAW(SYS_unlinkat, AT_FDCWD, full, flags);
   int error = errno;
@@ -149,7 +149,7 @@ int renameat2(int from_directory, const char *from, int to_directory, const char
     record.directory = directory_of(source, &name);
     record.second = directory_of(target, &other);
     if (inode_at(target, &overwritten) && S_ISREG(overwritten.st_mode)) record.first = bury(target);
-    append(record, name, other, NULL);
+    append(record, name, other, nullptr);
   }
   int result = RAW(SYS_renameat2, AT_FDCWD, source, AT_FDCWD, target, 0);
   int error = errno;
