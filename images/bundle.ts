@@ -77,8 +77,6 @@ const OPTIONS = {
   chunkNames: 'binnacle-[hash]',
   bundle: true,
   splitting: true,
-  // Lazily loaded from its own chunk, the CommonJS build would have no named exports.
-  alias: { '@peculiar/x509': '@peculiar/x509/build/x509.es.js' },
   write: false,
   sourcemap: 'external',
   sourcesContent: false,

@@ -58,6 +58,4 @@ function sourceLabel(): string {
   return url === undefined ? '' : `LABEL org.opencontainers.image.source="${url}"\n`;
 }
 
-// Older versions of Node.js, which images/npm/run.sh can fall back to, have no import.meta.main.
-if (process.argv[1] === import.meta.filename)
-  process.stdout.write(JSON.stringify(await imageContents()));
+if (import.meta.main) process.stdout.write(JSON.stringify(await imageContents()));

@@ -1,5 +1,5 @@
 // Reads the tar archives of images, layers and packages from memory.
-import { Parser, type ReadEntry } from 'tar';
+import { entriesSync } from 'tar';
 
 export interface TarEntry {
   /** Has no leading `./` or trailing slash. */
@@ -26,26 +26,20 @@ const TYPES: Readonly<Record<string, TarEntry['type']>> = {
  * @throws Error if the archive is invalid or truncated
  */
 export function tarEntries(archive: Buffer): TarEntry[] {
-  const read: [ReadEntry, Buffer[]][] = [];
-  // The parser is synchronous as long as every entry is consumed.
-  const parser = new Parser({
+  // An image can have an empty layer.
+  if (archive.every((byte) => byte === 0)) return [];
+  const entries = entriesSync(archive, {
     onwarn(_, message) {
       throw new Error(`not a valid tar archive: ${message}`);
     },
-    onReadEntry(entry) {
-      const chunks: Buffer[] = [];
-      read.push([entry, chunks]);
-      entry.on('data', (chunk) => chunks.push(chunk));
-    },
   });
-  if (archive.some((byte) => byte !== 0)) parser.end(archive); // an image can have an empty layer
-  return read.map(([entry, chunks]) => ({
+  return Array.from(entries, (entry) => ({
     path: entry.path.replace(/^(\.?\/)+/, '').replace(/\/$/, ''),
     type: TYPES[entry.type] ?? 'other',
     mode: entry.mode ?? 0,
     uid: entry.uid ?? entry.header.uid ?? 0,
     mtimeSeconds: (entry.mtime?.getTime() ?? 0) / 1_000,
     target: entry.linkpath ?? '',
-    data: chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks),
+    data: Buffer.from(entry.arrayBuffer()),
   }));
 }

@@ -12,7 +12,7 @@ const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url
 const COMMON: BuildOptions = {
   bundle: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   packages: 'external',
   // docker-cli.ts stores the text of its functions, and stack traces refer to the bundle.
   keepNames: false,
@@ -40,8 +40,7 @@ export async function compile(directory: string): Promise<void> {
   });
 }
 
-// Older versions of Node.js, which images/npm/run.sh can fall back to, have no import.meta.main.
-if (process.argv[1] === import.meta.filename) {
+if (import.meta.main) {
   const { image, platform } = parseArgs({
     options: { image: { type: 'boolean' }, platform: { type: 'string' } },
   }).values;

@@ -17,8 +17,8 @@ export async function runCompiled(name) {
   // Pulumi's SDK takes a stack trace for each resource, and would otherwise parse the source map of
   // every file in the trace.
   Error.prepareStackTrace = undefined;
-  // Pulumi's SDK loads TypeScript and npm's internals in every run. Node.js 20 has no such cache.
-  module.enableCompileCache?.(at('infra/dist/compile-cache'));
+  // Pulumi's SDK loads TypeScript and npm's internals in every run.
+  module.enableCompileCache(at('infra/dist/compile-cache'));
   const program = await import(pathToFileURL(at(`infra/dist/${name}.mjs`)).href);
   return program.default();
 }

@@ -20,6 +20,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 22
+          node-version: 26
       # Everything that is bundled is a dependency of this workspace.
       - run: npm audit --package-lock-only --workspace node

@@ -59,7 +59,7 @@ export async function bundleLibrary(): Promise<Library> {
     banner: { js: FROM_SERVER },
     platform: 'node',
     format: 'cjs',
-    target: 'node20',
+    target: 'node26',
     sourcemap: 'linked',
     legalComments: 'eof',
     logLevel: 'warning',

@@ -4,4 +4,4 @@
 # script runs on the Node that runs npm.
 cd "$(dirname "$0")/../.." || exit
 node/bin/node --version >/dev/null 2>&1 && exec node/bin/node "$@"
-exec "${npm_node_execpath:-node}" --no-deprecation --import ./images/npm/strip-types.mjs "$@"
+exec "${npm_node_execpath:-node}" "$@"

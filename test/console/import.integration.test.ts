@@ -1,5 +1,5 @@
 // Export and import against a real member.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Client } from '../../node/src/client/index.ts';
 import { ClusterReads } from '../../node/src/console/cluster-reads.ts';
@@ -74,7 +74,7 @@ const bytes = fc.oneof(
 );
 
 test('any bytes survive export and import', { timeout: 120_000 }, async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(fc.tuple(bytes, bytes), { minLength: 1, maxLength: 8 }),
     fc.constantFrom(...ENCODINGS),
     fc.integer({ min: 1, max: 99 }),

@@ -1,4 +1,4 @@
-// Installs from the archive, from Git and in a clone, on each supported Node version with its own
+// Installs from the archive, from Git and in a clone, on two releases of Node 26, each with its own
 // npm, as root and as an ordinary user. Every path contains a space and an umlaut.
 import assert from 'node:assert/strict';
 import {
@@ -26,23 +26,12 @@ interface Release {
 }
 
 const RELEASES: readonly Release[] = [
-  { node: '20.20.2', npm: '10.8.2', first: 'ordinary' },
-  { node: '22.22.3', npm: '10.9.8', first: 'root' },
-  { node: '24.16.0', npm: '11.13.0', first: 'ordinary' },
   { node: '26.10.0', npm: '11.19.1', first: 'root' },
+  { node: '26.15.1', npm: '11.21.3', first: 'ordinary' },
 ];
 const ORDINARY = `binnacle-${process.pid}`;
 
-/** @param chosen major versions, such as `20`; none is all */
-export async function testOnEachNode(
-  report: Report,
-  archive: string,
-  chosen: readonly string[],
-): Promise<void> {
-  const releases = RELEASES.filter(
-    ({ node }) => chosen.length === 0 || chosen.includes(node.split('.')[0]!),
-  );
-  assert.notEqual(releases.length, 0, `of ${RELEASES.map(({ node }) => node).join(', ')}`);
+export async function testOnEachNode(report: Report, archive: string): Promise<void> {
   // The user's directories are inside it, so it must be readable.
   const directory = scratchDirectory('nodes');
   chmodSync(directory, 0o755);
@@ -50,7 +39,7 @@ export async function testOnEachNode(
   copyFileSync(archive, copy);
   await runOrFail('useradd', ['--create-home', ORDINARY]);
   try {
-    for (const release of releases) {
+    for (const release of RELEASES) {
       const { node, npm } = release;
       await report.part(`Node ${node} with npm ${npm}`, () =>
         testNode(report, directory, release, copy),

@@ -65,7 +65,7 @@ export class Project {
   }
 }
 
-/** `npm run` puts this repository's Node 26 on the PATH, which a user would not have. */
+/** `npm run` puts this repository's pinned Node on the PATH, which a user would not have. */
 const withoutProject = (path: string): string =>
   path
     .split(':')

@@ -2,10 +2,10 @@
  * Packs the npm package, installs it from the archive and from Git, and uses the cluster, client
  * and Pulumi component as a new user would. Then tests the client-only package, pnpm and Yarn.
  *
- *   run.ts [--nodes [20] [22] [24] [26]]
+ *   run.ts [--nodes]
  *
- * --nodes repeats this on each supported Node version, or the given ones, which takes about 15
- * minutes (nodes.ts). Requires etcdctl from test/conformance/build-oracles.sh.
+ * --nodes repeats this as root and as an ordinary user, on two releases of Node (nodes.ts).
+ * Requires etcdctl from test/conformance/build-oracles.sh.
  */
 import assert from 'node:assert/strict';
 import { mkdirSync, statSync } from 'node:fs';
@@ -34,10 +34,7 @@ const CHUNK = /^dist\/server\/binnacle-[A-Z0-9]{8}\.mjs$/;
 /** Of the other files. More of them means that stray files were included. */
 const FILE_LIMIT = 40;
 
-const { values: options, positionals } = parseArgs({
-  options: { nodes: { type: 'boolean' } },
-  allowPositionals: true,
-});
+const { values: options } = parseArgs({ options: { nodes: { type: 'boolean' } } });
 const report = new Report();
 const dir = scratchDirectory('package');
 let archive = '';
@@ -47,7 +44,7 @@ await report.part('the archive', async () => {
   });
 });
 if (archive !== '' && options.nodes === true) {
-  await testOnEachNode(report, archive, positionals);
+  await testOnEachNode(report, archive);
 }
 if (archive !== '' && options.nodes !== true) {
   const project = projectIn('from archive, übrigens');

@@ -1,5 +1,5 @@
 // Runs before each test file.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 
 // Property tests use a fixed seed, so that a failure is caused by the change. PROPERTY_SEED=random

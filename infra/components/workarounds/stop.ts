@@ -46,8 +46,7 @@ async function stopEngine(error: Error): Promise<never> {
  */
 export function rejection(message: string): Error {
   const readOnly = { get: () => message, set: () => undefined };
-  // Node 20 can take minutes to format the SDK's source-mapped stack frames, which the SDK does
-  // even then.
+  // The SDK formats the source-mapped stack frames even then, which is slow.
   const error = Object.assign(new pulumi.RunError(), { stack: message });
   return Object.defineProperty(error, 'message', readOnly);
 }

@@ -1,5 +1,5 @@
 // Requests that the KV service rejects before proposing.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EtcdError, StatusError, utf8FromText } from '../base/index.ts';
 import {
@@ -134,7 +134,7 @@ describe('a transaction', () => {
   });
 });
 
-test('without nesting, a transaction is rejected if two writes in a branch overlap', () => {
+test('without nesting, a transaction is rejected if two writes in a branch overlap', async () => {
   const key = fc.constantFrom('a', 'b', 'c', 'd');
   const op = fc.oneof(
     fc.record({ put: key }),
@@ -146,7 +146,7 @@ test('without nesting, a transaction is rejected if two writes in a branch overl
     if (!('put' in b)) return false;
     return a.to === '' ? a.from === b.put : a.from <= b.put && b.put < a.to;
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(op, { maxLength: 6 }), (ops) => {
       const isRefused = ops.some((a, i) => ops.slice(i + 1).some((b) => meet(a, b)));
       const requests = ops.map((one) => ('put' in one ? put(one.put) : del(one.from, one.to)));

@@ -8,7 +8,6 @@ import {
   type CallContext,
 } from '../base/index.ts';
 import { executeRange, type ReadView } from '../apply/index.ts';
-import { withResolvers } from '../base/resolvers.ts';
 import type { WatchHub } from '../watch/index.ts';
 import { RangeRequest, SortOrder, SortTarget } from '../wire/gen/rpc.ts';
 import { WatchFeed } from './watch-feed.ts';
@@ -47,7 +46,7 @@ export class WaitingRoom {
    */
   async wait(call: CallContext, prefix: string, revision: number): Promise<void> {
     const line: Line = this.lines.get(prefix) ?? { prefix, waiters: new Map() };
-    const waiter = withResolvers();
+    const waiter = Promise.withResolvers<void>();
     this.lines.set(prefix, line);
     line.waiters.set(waiter, revision);
     const release = call.onCancel(() => waiter.reject(new EtcdError('Canceled')));

@@ -1,5 +1,5 @@
 // Property: for random request histories, the applier matches a simple model of etcd's API.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EtcdError } from '../base/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
@@ -65,7 +65,7 @@ test.each<[string, Apply]>([
   ['in steps', inSteps],
 ])('the applier matches the model for every request, %s', async (_, apply) => {
   await fc.assert(
-    fc.asyncProperty(fc.array(request, { minLength: 10, maxLength: 40 }), async (requests) => {
+    fc.property(fc.array(request, { minLength: 10, maxLength: 40 }), async (requests) => {
       const applier = await ApplierUnderTest.start();
       const model = new Model();
       for (const one of requests) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { textFromUtf8, utf8FromText } from '../base/index.ts';
 import { MemoryBackend } from '../storage/mvcc/testing/memory-backend.ts';
@@ -7,9 +7,9 @@ import { ConsistentIndex, positionIn } from './consistent-index.ts';
 
 const id = fc.bigInt(1n, 2n ** 64n - 1n);
 
-test('the written position can be loaded, including from a copy', () => {
+test('the written position can be loaded, including from a copy', async () => {
   const confState = fc.record({ voters: fc.array(id), learners: fc.array(id) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1 }), fc.nat(), confState, (index, term, conf) => {
       const meta = new MemoryBackend().bucket('meta');
       const written = new ConsistentIndex();

@@ -1,5 +1,5 @@
 // Entries that reach a limit of V8 must be applied without throwing.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SILENT_LOGGER, utf8FromText } from '../base/index.ts';
 import { FakeClock } from '../base/testing/fake-clock.ts';
@@ -59,7 +59,7 @@ test('a member without a waiting client makes the same changes and returns no ke
     deleteRange.map((one) => ({ deleteRange: one })),
     txn.filter(isProposed).map((one) => ({ txn: one })),
   );
-  const property = fc.asyncProperty(fc.array(request, { minLength: 15 }), async (requests) => {
+  const property = fc.property(fc.array(request, { minLength: 15 }), async (requests) => {
     const origin = await ApplierUnderTest.start();
     const other = await ApplierUnderTest.start();
     for (const one of requests) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { utf8FromText } from '../base/index.ts';
 import {
@@ -20,8 +20,8 @@ const member: fc.Arbitrary<ClusterMember> = fc.record({
   clientUrls: fc.array(fc.constantFrom('http://x:1', 'https://y:2')),
 });
 
-test('members round-trip through JSON, including full 64-bit IDs', () => {
-  fc.assert(
+test('members round-trip through JSON, including full 64-bit IDs', async () => {
+  await fc.assert(
     fc.property(fc.array(member), fc.boolean(), (members, isPromote) => {
       expect(membersFromJson(jsonFromMembers(members))).toEqual(members);
       for (const one of members) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EtcdError, SILENT_LOGGER, utf8FromText } from '../base/index.ts';
 import { MemoryBackend } from '../storage/mvcc/testing/memory-backend.ts';
@@ -104,7 +104,7 @@ describe('a configuration change', () => {
   });
 });
 
-test('the membership is persisted in the backend', () => {
+test('the membership is persisted in the backend', async () => {
   const id = fc.bigInt(1n, 6n);
   const change = fc.oneof(
     fc.record({ add: id, isLearner: fc.boolean() }),
@@ -115,7 +115,7 @@ test('the membership is persisted in the backend', () => {
     fc.record({ version: fc.constantFrom('3.6.0', '3.7.0') }),
     fc.record({ downgrade: fc.boolean() }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 20 }), (changes) => {
       const { membership, reopen } = membershipOf([]);
       for (const one of changes) {
@@ -162,8 +162,8 @@ test('an unknown member cannot publish its attributes', () => {
   expect(() => membership.updateAttributes(9n, 'x', [])).toThrow('unknown member');
 });
 
-test('strict reconfiguration keeps a quorum of started members', () => {
-  fc.assert(
+test('strict reconfiguration keeps a quorum of started members', async () => {
+  await fc.assert(
     fc.property(fc.nat(5), fc.nat(5), fc.nat(2), (started, unstarted, learners) => {
       const members: ClusterMember[] = [];
       const add = (count: number, fields: Partial<ClusterMember>) => {

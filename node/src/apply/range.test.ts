@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { KeyValue } from '../wire/gen/kv.ts';
 import { RangeRequest, SortOrder, SortTarget } from '../wire/gen/rpc.ts';
 import { Selection } from './range.ts';
 
-test('a selection equals the start of a full sort, without holding all keys', () => {
+test('a selection equals the start of a full sort, without holding all keys', async () => {
   const versions = fc.array(fc.nat(40), { maxLength: 1200, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(
       versions,
       fc.integer({ min: 1, max: 50 }),

@@ -1,6 +1,6 @@
 // How alarms and the quota affect requests (etcd:
 // server/etcdserver/apply/{quota,capped,corrupt}.go).
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { utf8FromText } from '../base/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
@@ -182,7 +182,7 @@ describe('quota', () => {
     expect(new Quota(-1, () => 1e15).allows(grant)).toBe(true);
   });
 
-  test('a transaction costs as much as its more expensive branch', () => {
+  test('a transaction costs as much as its more expensive branch', async () => {
     const costOf = (ops: readonly RequestOp[]): number =>
       ops.reduce((sum, op) => {
         if (op.requestPut !== undefined)
@@ -192,7 +192,7 @@ describe('quota', () => {
           ? sum
           : sum + Math.max(costOf(nested.success), costOf(nested.failure));
       }, 0);
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryTxn, (one) => {
         expect(growthBytes({ txn: one })).toBe(Math.max(costOf(one.success), costOf(one.failure)));
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EMPTY_BYTES, bytesFromLatin1 as bytes } from '../base/index.ts';
 import { MemoryBackend } from '../storage/mvcc/testing/memory-backend.ts';
@@ -24,7 +24,7 @@ const keys = (prefix: string, count: number, length = 0) =>
     Permission.create({ key: bytes(`${prefix}${i}`.padEnd(length)), rangeEnd: EMPTY_BYTES }),
   );
 
-test('the roles of a user permit what one list of their permissions does', () => {
+test('the roles of a user permit what one list of their permissions does', async () => {
   const letter = fc.constantFrom(...'abcdefg');
   const range = fc.tuple(letter, fc.oneof(letter, fc.constantFrom('', '\0')));
   const grant = fc
@@ -40,7 +40,7 @@ test('the roles of a user permit what one list of their permissions does', () =>
     for (const [key, end] of ranges)
       expect(reads(0, key, end)).toBe(all.include(bytes(key), bytes(end)));
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 test('users who share a role share its permissions, also beside roles of their own', () => {

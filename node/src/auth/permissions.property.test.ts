@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bytesFromLatin1, latin1FromBytes } from '../base/index.ts';
 import { PermissionType, type Permission } from '../wire/gen/auth.ts';
@@ -37,8 +37,8 @@ function allows(permissions: readonly Range[], wanted: Range): boolean {
     .every((place) => permissions.some((one) => covers(one, place)));
 }
 
-test('a range is permitted if every key in it is covered by some permission', () => {
-  fc.assert(
+test('a range is permitted if every key in it is covered by some permission', async () => {
+  await fc.assert(
     fc.property(fc.array(permission, { maxLength: 12 }), range, (all, wanted) => {
       const but = (type: number): Permission[] => all.filter(({ permType }) => permType !== type);
       const allow = (access: 'read' | 'write'): boolean =>

@@ -2,7 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { zstdCompressSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compress, decompress } from './compression.ts';
 import { seal, sealingKey } from './encryption.ts';
@@ -59,7 +59,7 @@ async function encoded(content: Buffer, isSealed: boolean): Promise<Buffer> {
 }
 
 test('any content reads back, also after an interrupted download', async () => {
-  const property = fc.asyncProperty(contents, fc.boolean(), async (content, isSealed) => {
+  const property = fc.property(contents, fc.boolean(), async (content, isSealed) => {
     const stored = await encoded(content, isSealed);
     const { destination, read } = await backupOf(content, stored, stored, isSealed);
     destination.breaks.push(stored.length >> 1);
@@ -69,7 +69,7 @@ test('any content reads back, also after an interrupted download', async () => {
 });
 
 test('any change to the stored object is reported as damage', async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     contents,
     damages,
     fc.boolean(),
@@ -84,7 +84,7 @@ test('any change to the stored object is reported as damage', async () => {
 });
 
 test('a bad frame with a matching checksum never yields other content', async () => {
-  const property = fc.asyncProperty(contents, damages, async (content, damage) => {
+  const property = fc.property(contents, damages, async (content, damage) => {
     const changed = damage(await encoded(content, false));
     const { read } = await backupOf(content, changed, changed);
     const result = await read().catch((error: unknown) => error);

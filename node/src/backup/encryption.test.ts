@@ -29,7 +29,7 @@ const opened = (bytes: Uint8Array, size = 10_000, name = NAME, key = KEY): Promi
 
 test('data round-trips regardless of how the stream is split', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(0, 1, 65_535, 65_536, 65_537, 131_072, 200_000),
       fc.integer({ min: 1, max: 150_000 }),
       fc.integer({ min: 1_000, max: 150_000 }),
@@ -46,7 +46,7 @@ test('data round-trips regardless of how the stream is split', async () => {
 test('a modified byte is detected at any position', async () => {
   const box = await sealed(randomBytes(150_000));
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.integer({ min: 0, max: box.length - 1 }),
       fc.integer({ min: 1, max: 255 }),
       async (position, change) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { loadCatalog } from './catalog.ts';
 import { updateManifest } from './manifest-store.ts';
@@ -114,9 +114,9 @@ test('deleting a compressed backup frees only its stored size', async () => {
   expect(await remaining([compressed, compressed, GOOD, compressed], 200)).toEqual([3, 4]);
 });
 
-test('the next backup fits after an eviction, or else the shortfall is exact', () => {
+test('the next backup fits after an eviction, or else the shortfall is exact', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1, maxLength: 9 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.nat(400), fc.nat(20), (stored, missingBytes, marginBytes) => {
       const backups = stored.map((bytes, i) => {
         const manifest = manifestAt(`2026-01-0${i + 1}T00:00:00Z`, GOOD);

@@ -29,7 +29,6 @@ export { importSnapshot, save } from './save.ts';
 export { DEFAULT_SETTINGS, readKey, type BackupSettings } from './settings.ts';
 export { surveyMembers } from './source.ts';
 export { kubernetesStatus, statusFile } from './status.ts';
-export { withTemporaryDirectory } from './temporary-directory.ts';
 export { withTemporaryMember } from './temporary-member.ts';
 export { verify } from './verify.ts';
 export { membersByRecency, runArchiver, takeBaseBackup } from './archive/run-archiver.ts';

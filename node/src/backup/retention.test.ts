@@ -29,8 +29,8 @@ const backups = fc
     ),
   );
 
-test('for any set of backups, only old surplus ones expire', () => {
-  fc.assert(
+test('for any set of backups, only old surplus ones expire', async () => {
+  await fc.assert(
     fc.property(
       backups,
       fc.integer({ min: 0, max: 30 }),
@@ -58,8 +58,8 @@ test('for any set of backups, only old surplus ones expire', () => {
   );
 });
 
-test('pruning twice deletes nothing more', () => {
-  fc.assert(
+test('pruning twice deletes nothing more', async () => {
+  await fc.assert(
     fc.property(backups, fc.integer({ min: 1, max: 10 }), (all, count) => {
       const gone = expired(all, { count, days: 7 }, NOW);
       const kept = all.filter((backup) => !gone.includes(backup));

@@ -71,12 +71,9 @@ export function freeBytes(bytes: Uint8Array): void {
     freeBuffer(buffer);
 }
 
-/**
- * Frees the buffer immediately. On Node 20, which only the test server supports, it is left to the
- * garbage collector.
- */
+/** Frees the buffer immediately. */
 export function freeBuffer(buffer: ArrayBuffer): void {
-  buffer.transfer?.(0);
+  buffer.transfer(0);
 }
 
 const INITIAL_CAPACITY_BYTES = 128 * 1024;

@@ -1,11 +1,11 @@
 import { strictEqual } from 'node:assert';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { IdMap } from './id-map.ts';
 
-test('behaves like a Map', () => {
+test('behaves like a Map', async () => {
   const key = fc.integer({ min: -3, max: 40 });
   const operation = fc.oneof(
     { weight: 6, arbitrary: fc.record({ kind: fc.constant('set' as const), key }) },
@@ -13,7 +13,7 @@ test('behaves like a Map', () => {
     { weight: 2, arbitrary: fc.record({ kind: fc.constant('take' as const), key }) },
     { weight: 1, arbitrary: fc.record({ kind: fc.constant('clear' as const), key }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(operation, { maxLength: 400, size: 'max' }),
       fc.constantFrom(1, 2 ** 32, 2 ** 16),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
 import { LargeMap, LargeSet, tableLimit } from './large-collections.ts';
 import { withTableLimit } from './testing/table-limit.ts';
@@ -8,7 +8,7 @@ afterEach(() => void (tableLimit.entries = entries));
 
 const sorted = (items: Iterable<unknown>): string[] => [...items].map(String).sort();
 
-test('LargeMap and LargeSet behave like Map and Set', () => {
+test('LargeMap and LargeSet behave like Map and Set', async () => {
   const key = fc.oneof(fc.nat(40).map(String), fc.bigInt(-20n, 20n));
   const changes = fc.array(fc.tuple(key, fc.option(fc.nat(), { freq: 3 })), { size: 'large' });
   const property = fc.property(fc.integer({ min: 1, max: 8 }), changes, (limit, all) => {
@@ -33,7 +33,7 @@ test('LargeMap and LargeSet behave like Map and Set', () => {
     expect(sorted(map.values())).toEqual(sorted(model.values()));
     expect(sorted(set)).toEqual(sorted(model.keys()));
   });
-  fc.assert(property, { seed: 1, numRuns: 20 });
+  await fc.assert(property, { seed: 1, numRuns: 20 });
 });
 
 test('no native table outgrows the limit, and entries can be deleted during iteration', async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { MemoryPool } from './memory-pool.ts';
 import { Slab } from './slab.ts';
@@ -46,13 +46,13 @@ test('memory in use is never freed and keeps no timer running', async () => {
   expect(stillThere(pieces)).toBe(4);
 });
 
-test('two slabs on one pool never overlap until they are reset', () => {
+test('two slabs on one pool never overlap until they are reset', async () => {
   const { pool } = setUp(64);
   const steps = fc.array(fc.tuple(fc.nat(1), fc.option(fc.nat(100))), {
     maxLength: 60,
     size: 'max',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const users = [0, 1].map(() => ({
         slab: new Slab(pool),

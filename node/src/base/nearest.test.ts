@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nearest } from './nearest.ts';
 
@@ -23,8 +23,8 @@ test.each(['sail', 'x', '', 'constantinople'])('%j has no suggestion', (typed) =
   expect(nearest(typed, KNOWN)).toBeUndefined();
 });
 
-test('one typo in a word of three or more letters is recognized', () => {
-  fc.assert(
+test('one typo in a word of three or more letters is recognized', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...KNOWN), fc.nat(), fc.constantFrom('', 'x'), (word, n, put) => {
       const at = n % word.length;
       const typed = word.slice(0, at) + put + word.slice(at + 1);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { runInSlices, sortInSteps, type Steps } from './steps.ts';
 import { FakeClock } from './testing/fake-clock.ts';
@@ -10,9 +10,9 @@ function resultOf<T>(steps: Steps<T>): { readonly result: T; readonly count: num
   }
 }
 
-test('sorts like Array.sort, a few thousand items per step', () => {
+test('sorts like Array.sort, a few thousand items per step', async () => {
   const text = fc.string({ minLength: 1, maxLength: 2 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(text, { maxLength: 40 }),
       fc.integer({ min: 1, max: 400 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { concatBytes, equalBytes } from './bytes.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
@@ -38,7 +38,7 @@ function slowFile(failing: { write?: number; sync?: number } = {}) {
 test('the file and the observer receive the chunks, even if the source reuses its buffer', async () => {
   const sizes = fc.array(fc.constantFrom(0, 1, 65_536, MIB - 1, MIB, 2.5 * MIB), { maxLength: 5 });
   await fc.assert(
-    fc.asyncProperty(sizes, async (lengths) => {
+    fc.property(sizes, async (lengths) => {
       const disk = new MemoryDisk();
       const file = await disk.open('/file', 'create');
       const late = {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { partsWithin, type KeyRange } from './rights.ts';
 
@@ -9,7 +9,7 @@ const range = fc
 
 const has = (n: number) => (one: KeyRange) => one.key[0]! <= n && n < (one.rangeEnd[0] || Infinity);
 
-test('the parts contain each wanted and readable key once, and no other', () => {
+test('the parts contain each wanted and readable key once, and no other', async () => {
   const property = fc.property(range, fc.array(range), (wanted, readable) => {
     const parts = partsWithin(
       wanted,
@@ -18,5 +18,5 @@ test('the parts contain each wanted and readable key once, and no other', () => 
     for (let n = 1; n <= 10; n++)
       expect(parts.filter(has(n))).toHaveLength(Number(has(n)(wanted) && readable.some(has(n))));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { differentTexts, indented, showValue } from './value.ts';
 
@@ -55,7 +55,7 @@ test('different values never have the same texts', async () => {
       fc.constantFrom(...ends),
     )
     .map((parts) => Buffer.from(parts.join(''), 'latin1'));
-  const property = fc.asyncProperty(value, value, async (old, current) => {
+  const property = fc.property(value, value, async (old, current) => {
     fc.pre(!old.equals(current));
     const { before, after } = await differentTexts(old, current);
     return before !== after;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { lineOf } from '../client/export.ts';
 import { ImportError } from './errors.ts';
@@ -70,7 +70,7 @@ test('keys, values and leases survive every format, encoding and chunk size', as
     value: bytes,
     lease: fc.oneof(fc.constant(0n), fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n })),
   });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(key),
     fc.constantFrom(...FORMATS),
     fc.constantFrom(...ENCODINGS),

@@ -2,7 +2,6 @@
 import { assert } from '../base/assert.ts';
 import type { LeaseId } from '../base/ids.ts';
 import { LargeSet } from '../base/large-collections.ts';
-import { withResolvers } from '../base/resolvers.ts';
 import type { LeaseCheckpoint } from '../wire/gen/rpc.ts';
 import { FOREVER, type Lease } from './lease.ts';
 import { WakeHeap } from './wake-heap.ts';
@@ -56,7 +55,7 @@ export class Countdown {
 
   /** Resolves when the lease is dropped or the countdown ends. */
   untilDropped(lease: Lease): Promise<void> {
-    const wait = this.waits.get(lease) ?? withResolvers();
+    const wait = this.waits.get(lease) ?? Promise.withResolvers<void>();
     this.waits.set(lease, wait);
     return wait.promise;
   }

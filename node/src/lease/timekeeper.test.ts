@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { FakeClock } from '../base/testing/fake-clock.ts';
 import { MemoryBackend } from '../storage/mvcc/testing/memory-backend.ts';
@@ -203,7 +203,7 @@ test('a lease lasts for its TTL after each successful renewal, and then expires'
   const kind = fc.constantFrom('renew', 'wait', 'wait', 'apply', 'elect');
   const steps = fc.array(fc.tuple(kind, fc.nat(3)), { maxLength: 40, size: 'max' });
   await fc.assert(
-    fc.asyncProperty(steps, async (actions) => {
+    fc.property(steps, async (actions) => {
       const { clock, table, leader, timekeeper } = setUp({
         ttl: 900,
         count: 2,

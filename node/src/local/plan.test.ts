@@ -121,12 +121,12 @@ describe('scaling', () => {
     expect(model.next(3)).toEqual({ kind: 'none' });
   });
 
-  it('converges from any state, one change at a time, despite interruptions', () => {
+  it('converges from any state, one change at a time, despite interruptions', async () => {
     const wishes = fc.array(
       fc.record({ desired: fc.integer({ min: 1, max: 7 }), steps: fc.nat(12), cut: fc.boolean() }),
       { minLength: 1, maxLength: 8 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 5 }), wishes, (count, list) => {
         const model = new Model(count);
         for (const { desired, steps, cut } of list) {

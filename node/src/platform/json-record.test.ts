@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { RecordError, integerFrom, jsonRecordIn, parseJsonRecord } from './json-record.ts';
@@ -17,8 +17,8 @@ test.each([
   expect(jsonRecordIn(schema, text)).toBeUndefined();
 });
 
-test('any other JSON is rejected with a RecordError', () => {
-  fc.assert(
+test('any other JSON is rejected with a RecordError', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (count) => {
       fc.pre(typeof count !== 'number');
       const text = JSON.stringify({ items: [{ count }] });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { grpcProxyFor, proxyFor } from './proxy-settings.ts';
 
@@ -45,7 +45,7 @@ test.each(['socks5://me:secret@host', 'http://me:secret%@host', 'http://me:1/sec
   },
 );
 
-test('any value gives a proxy, a direct connection or the error about the variable', () => {
+test('any value gives a proxy, a direct connection or the error about the variable', async () => {
   const pieces = [
     'http://',
     '192.0.2.7',
@@ -71,7 +71,7 @@ test('any value gives a proxy, a direct connection or the error about the variab
       expect(String(error)).toContain('HTTPS_PROXY is not a valid');
     }
   });
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
 });
 
 test.each([

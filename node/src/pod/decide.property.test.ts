@@ -1,5 +1,5 @@
 // Invariants of a pod's startup decision.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, test } from 'vitest';
 import { decide } from './decide.ts';
 import type { DiskState } from './disk.ts';
@@ -73,16 +73,16 @@ const anySituation = fc
   })
   .map((more) => situation(more));
 
-const always = (holds: (given: Situation, decision: Decision) => boolean): void => {
-  fc.assert(
+const always = async (holds: (given: Situation, decision: Decision) => boolean): Promise<void> => {
+  await fc.assert(
     fc.property(anySituation, (given) => holds(given, decide(given))),
     { numRuns: 2_000 },
   );
 };
 
 describe('in every situation', () => {
-  test('only the first pod bootstraps, without data, and never if a cluster is recorded', () => {
-    always(
+  test('only the first pod bootstraps, without data, and never if a cluster is recorded', async () => {
+    await always(
       (given, decision) =>
         decision.kind !== 'create' ||
         (given.ordinal === 0 &&
@@ -91,8 +91,8 @@ describe('in every situation', () => {
     );
   });
 
-  test('no pod bootstraps without cluster state while any pod is known to have data', () => {
-    always(
+  test('no pod bootstraps without cluster state while any pod is known to have data', async () => {
+    await always(
       (given, decision) =>
         decision.kind !== 'create' ||
         given.record !== undefined ||
@@ -100,16 +100,16 @@ describe('in every situation', () => {
     );
   });
 
-  test('members are removed and data is renamed only when a quorum responds', () => {
-    always(
+  test('members are removed and data is renamed only when a quorum responds', async () => {
+    await always(
       (given, decision) =>
         (decision.kind !== 'join' && decision.kind !== 'replace') ||
         given.peers.some(({ state }) => state.kind === 'running' && state.response.isConfirmed),
     );
   });
 
-  test('data is renamed only when it is known to be obsolete', () => {
-    always((given, decision) => {
+  test('data is renamed only when it is known to be obsolete', async () => {
+    await always((given, decision) => {
       if ((decision.kind !== 'join' && decision.kind !== 'replace') || !decision.setAside)
         return true;
       const { disk, record: known } = given;
@@ -125,16 +125,16 @@ describe('in every situation', () => {
     });
   });
 
-  test('data that is older than the cluster state, or from another cluster, is never resumed', () => {
-    always(({ disk, record: known }, decision) => {
+  test('data that is older than the cluster state, or from another cluster, is never resumed', async () => {
+    await always(({ disk, record: known }, decision) => {
       if (decision.kind !== 'resume' || known === undefined) return true;
       if (disk.kind !== 'data' || disk.generation < known.generation) return false;
       return disk.generation > known.generation || disk.clusterId === known.clusterId;
     });
   });
 
-  test('a request has no effect while a quorum runs on the current data', () => {
-    always(
+  test('a request has no effect while a quorum runs on the current data', async () => {
+    await always(
       ({ record: known, peers: others }, decision) =>
         decision.kind !== 'recover' ||
         !others.some(
@@ -147,7 +147,7 @@ describe('in every situation', () => {
     );
   });
 
-  test('a waiting pod reports why', () => {
-    always((_, decision) => !('code' in decision) || decision.reason.length > 20);
+  test('a waiting pod reports why', async () => {
+    await always((_, decision) => !('code' in decision) || decision.reason.length > 20);
   });
 });

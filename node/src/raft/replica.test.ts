@@ -1,5 +1,5 @@
 // What the replica adds to Raft. test/simulation/rules and test/simulation/search check its safety.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { NO_MEMBER } from '../base/index.ts';
 import { Entry, MessageType, type Message } from '../wire/gen/raft.ts';
@@ -51,10 +51,10 @@ describe('deferral', () => {
 describe('evidence that the leader is gone', () => {
   test.each([3, 5])(
     'elects one of %i members without a tick, in whatever order it arrives',
-    (size) => {
+    async (size) => {
       const survivors = [2n, 3n, 4n, 5n].slice(0, size - 1);
       const orders = fc.shuffledSubarray(survivors, { minLength: size - 1 });
-      fc.assert(
+      await fc.assert(
         fc.property(
           orders,
           fc.subarray(survivors),
@@ -227,11 +227,11 @@ describe('a deposed leader whose uncommitted entries are older than the memory o
   });
 });
 
-test('forwarded proposals arrive once and in order, although messages are lost, repeated and late', () => {
+test('forwarded proposals arrive once and in order, although messages are lost, repeated and late', async () => {
   const fates = fc.array(fc.constantFrom('lost', 'late', 'repeated', 'delivered'), {
     maxLength: 8,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fates, (list) => {
       const arrived: number[] = [];
       const group = new Group(3, () => ({

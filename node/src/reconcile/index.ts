@@ -14,4 +14,3 @@ export { secretEntries } from './clients/secret-contents.ts';
 export { firstDeploymentProblem } from './issuers/first-deployment.ts';
 export { reconcile } from './reconcile.ts';
 export type { ReconcileOptions } from './reconcile.ts';
-export { ReconcileError } from './task.ts';

@@ -1,7 +1,7 @@
 // Members reload late, die and return, the configuration changes, and the Job dies between any two
 // writes. After every write, no client or member may be locked out, and no retired CA or revoked
 // user may be back.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isFullRun } from '../platform/testing/variants.ts';
 import { idOf, readableCertificates } from './certificates.ts';
@@ -40,7 +40,10 @@ test.each(ISSUERS.flatMap((issuer) => SEEDS.map((seed) => ({ issuer, seed }))))(
   async ({ issuer, seed }) => {
     const options = { seed: seed * ISSUERS.length + ISSUERS.indexOf(issuer), numRuns: 7 };
     const story = await Story.install(issuer, MODES[(seed - 1) % MODES.length]!, seed);
-    for (const { change, crashAfter, isAfterwards, isOvertaken } of fc.sample(anyStep, options)) {
+    for (const { change, crashAfter, isAfterwards, isOvertaken } of await fc.sample(
+      anyStep,
+      options,
+    )) {
       await story.make(change);
       story.cluster.api.crash =
         crashAfter === undefined ? undefined : { writesLeft: crashAfter, isAfterwards };

@@ -1,6 +1,6 @@
 // A hostile client gets the right error, ties up a bounded amount of memory and does not affect
 // others.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { gzipSync } from 'node:zlib';
 import { afterEach, expect, test } from 'vitest';
 import type { CallContext, RequestStream, ResponseStream } from '../base/call.ts';
@@ -445,7 +445,7 @@ test('random and mutated input never crashes the process or affects other client
     .uint8Array({ maxLength: 400 })
     .map((bytes) => Buffer.concat([CLIENT_PREFACE, settingsFrame([]), bytes]));
   await fc.assert(
-    fc.asyncProperty(fc.oneof(mutated, noise), async (bytes) => {
+    fc.property(fc.oneof(mutated, noise), async (bytes) => {
       const client = await RawClient.openSilent(fixture.port);
       client.send(bytes);
       client.socket.end();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { durationMs } from './duration.ts';
 
@@ -28,13 +28,13 @@ test.each(['', '5', '5 s', 's', '1w', '1.2.3s', 'ms5', '--5s', '5s ', '1e3s'])(
   },
 );
 
-test('components add up in any order', () => {
+test('components add up in any order', async () => {
   const units = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
   const part = fc.tuple(
     fc.nat(999),
     fc.constantFrom(...(Object.keys(units) as (keyof typeof units)[])),
   ); // Object.keys loses the key type
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { minLength: 1, maxLength: 5 }), (parts) => {
       const text = parts.map(([count, unit]) => `${count}${unit}`).join('');
       const sum = parts.reduce((total, [count, unit]) => total + count * units[unit], 0);

@@ -28,7 +28,7 @@ export { applyLogOffline } from './data-dir/apply-offline.ts';
 export { stateReport } from './states/report.ts';
 export { tlsReport } from './tls/tls-report.ts';
 export { findData } from './data-dir/found-data.ts';
-export { assertAdvertised, plannedCluster, type BootstrapPlan } from './data-dir/bootstrap-plan.ts';
+export { plannedCluster, type BootstrapPlan } from './data-dir/bootstrap-plan.ts';
 export { Failover } from './ports/failover.ts';
 export { newRouter } from './peer-api/routing.ts';
 export { LeaseForwarder } from './peer-api/lease-forwarder.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { formatId } from '../base/index.ts';
 import type { MemberProgress, ReportedCode } from '../wire/member-states.ts';
@@ -100,8 +100,8 @@ const clusters = fc.record({
   needsLogin: fc.boolean(),
 });
 
-test('while a quorum serves, doctor reports no outage and advises no recovery or restore', () => {
-  fc.assert(
+test('while a quorum serves, doctor reports no outage and advises no recovery or restore', async () => {
+  await fc.assert(
     fc.property(clusters, (cluster) => {
       fc.pre(isQuorum(cluster.fates, 'advancing') && cluster.fates.includes('working'));
       const text = JSON.stringify(diagnose(observed(cluster)));
@@ -112,8 +112,8 @@ test('while a quorum serves, doctor reports no outage and advises no recovery or
   );
 });
 
-test('without a quorum that stores entries, doctor reports an outage and no margin', () => {
-  fc.assert(
+test('without a quorum that stores entries, doctor reports an outage and no margin', async () => {
+  await fc.assert(
     fc.property(clusters, ({ fates, needsLogin }) => {
       fc.pre(!isQuorum(fates, 'advancing'));
       const findings = diagnose(observed({ fates, needsLogin }));

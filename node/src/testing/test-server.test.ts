@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { Client, compare, Election, isEtcdError, Mutex, op } from '../client/index.ts';
 import { TestServer } from './index.ts';
 
@@ -73,10 +73,7 @@ test('locks and leadership end with their session, including through `await usin
   expect(await client.count('', { prefix: true })).toBe(0);
 });
 
-test('the lock service waits without Promise.withResolvers, which Node 20 lacks', async () => {
-  const original: unknown = Reflect.get(Promise, 'withResolvers');
-  Reflect.set(Promise, 'withResolvers', undefined);
-  onTestFinished(() => void Reflect.set(Promise, 'withResolvers', original));
+test('the lock service waits for the owner', async () => {
   await using server = await TestServer.start();
   using client = new Client({ endpoints: [server.endpoint] });
   await client.put('lock/owner', '');

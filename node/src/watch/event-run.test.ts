@@ -1,5 +1,5 @@
 // Runs and stored events against the generated codec, on the real store.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { base64FromBytes, bytesFromLatin1, concatBytes, latin1FromBytes } from '../base/bytes.ts';
 import { SILENT_LOGGER } from '../base/logger.ts';
@@ -97,7 +97,7 @@ const watcher = fc.record({
 test('synced and late watchers receive the bytes that the codec writes', async () => {
   const watchers = fc.array(watcher, { minLength: 1, maxLength: 3 });
   await fc.assert(
-    fc.asyncProperty(fc.array(transaction), watchers, async (transactions, wanted) => {
+    fc.property(fc.array(transaction), watchers, async (transactions, wanted) => {
       const { store, history, watch, write, caughtUp } = await setUp();
       const synced = wanted.map((options) => watch(options));
       for (const changes of transactions) write(changes);

@@ -1,6 +1,6 @@
 // Property: with a random history, watchers, slow sinks, compactions and snapshots, each watcher
 // receives exactly what a model predicts.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { concatBytes, latin1FromBytes } from '../base/bytes.ts';
 import { SILENT_LOGGER } from '../base/logger.ts';
@@ -273,7 +273,7 @@ const name = (event: Event): string =>
 
 test('each watcher receives every event in its range from its start: in order, once, with no revision split', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, fc.constantFrom(1, 2, Infinity), async (all, maxOfRevision) => {
+    fc.property(steps, fc.constantFrom(1, 2, Infinity), async (all, maxOfRevision) => {
       const scenario = new Scenario(maxOfRevision);
       for (const step of all) await scenario.run(step);
       await scenario.finish();

@@ -1,6 +1,6 @@
 // The hub on the real store: a watcher that reads the history receives the same events as one that
 // was synced.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { hexFromBytes } from '../base/bytes.ts';
 import { SILENT_LOGGER } from '../base/logger.ts';
@@ -62,7 +62,7 @@ const change = fc.tuple(
 
 test('historical and live events have the same bytes, including prevKv', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.uniqueArray(change, { selector: ([key]) => key, minLength: 1 }), {
         maxLength: 40,
         size: 'max',

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { WatchStream } from './stream.ts';
 import { END_OF_KEYS, Watcher, type WatchOptions } from './watcher.ts';
@@ -16,8 +16,8 @@ function watcher(id: bigint, key: string, end: string | undefined): Watcher {
 const holds = ({ options: { key, end } }: Watcher, probe: string): boolean =>
   end === undefined ? probe === key : key <= probe && probe < end;
 
-test('finds exactly the watchers whose range contains a key, after any additions and removals', () => {
-  fc.assert(
+test('finds exactly the watchers whose range contains a key, after any additions and removals', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(range, fc.boolean()), { maxLength: 80, size: 'max' }),
       fc.array(text, { minLength: 1, maxLength: 10, size: 'max' }),

@@ -1,5 +1,5 @@
 // Compares the codecs with protobufjs, field by field, on random messages of every type.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { expect, test } from 'vitest';
 import { decode, encode, type Codec } from './codec.ts';
@@ -24,9 +24,9 @@ const meaning = (type: protobuf.Type, bytes: Uint8Array) =>
 
 test.each(codecs.map((codec) => [codec.name, codec] as const))(
   '%s is read and written as protobufjs does',
-  (name, codec) => {
+  async (name, codec) => {
     const type = root.lookupType(name);
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryPlain(type, 2), (plain) => {
         const theirs = new Uint8Array(type.encode(type.fromObject(plain)).finish());
         const message = decode(codec, theirs);
@@ -40,8 +40,8 @@ test.each(codecs.map((codec) => [codec.name, codec] as const))(
   },
 );
 
-test('arbitrary bytes either decode or fail with DecodeError', () => {
-  fc.assert(
+test('arbitrary bytes either decode or fail with DecodeError', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), fc.constantFrom(...codecs), (bytes, codec) => {
       try {
         decode(codec, bytes);

@@ -1,7 +1,7 @@
 // The README's commands, and updates that are killed, interrupted or fail.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ownArchitecture } from '../../../images/architecture.ts';
 import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
@@ -114,7 +114,7 @@ async function killRepeatedly(
   maxOperations: number,
 ): Promise<void> {
   const point = fc.noBias(fc.tuple(fc.integer({ min: 1, max: maxOperations }), fc.nat(4_000)));
-  for (const [operations, delayMs] of fc.sample(point, { numRuns }))
+  for (const [operations, delayMs] of await fc.sample(point, { numRuns }))
     await pulumi.killUpdate(async (update) => {
       const started = () => update.output.match(OPERATION) ?? [];
       await update.until(

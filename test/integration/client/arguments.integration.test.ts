@@ -1,6 +1,6 @@
 // Odd values for every public method: a call works or names its argument, and harms no other call.
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import * as api from '../../../node/src/client/index.ts';
 import { unlessAborted } from '../../../node/src/client/retry.ts';
@@ -24,7 +24,11 @@ test('an odd argument works or is named, and harms no other call', async () => {
   const listener = { events: vi.fn(), resumed: vi.fn(), end: vi.fn() };
   await client.watch('bystander', {}, listener).created;
   const wrong: string[] = [];
-  for (const { title, name, call } of oddCalls(api, session, fc.sample(fc.anything(), 3))) {
+  for (const { title, name, call } of oddCalls(
+    api,
+    session,
+    await fc.sample(fc.anything(), { numRuns: 3 }),
+  )) {
     try {
       await unlessAborted(call(), AbortSignal.timeout(5_000));
     } catch (error) {

@@ -9,7 +9,7 @@ import {
   type Session,
 } from '../../../node/src/client/index.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { startCuttingProxy } from '../../support/cutting-proxy.ts';
 import { APP, enableAuth } from '../../support/prefix-user.ts';
@@ -57,7 +57,7 @@ test.each(KINDS.flatMap(([name, take]) => [false, true].map((auth) => ({ name, t
     using witness = connect(cluster.endpoints);
     const proxy = await startCuttingProxy(Number(new URL(cluster.member(0).clientUrl).port));
     onTestFinished(() => proxy.close());
-    const faults = fc.sample(FAULT, 150);
+    const faults = await fc.sample(FAULT, { numRuns: 150 });
     const injectFault = (): CallOptions => {
       const fault = faults.pop();
       if (fault !== undefined) proxy.cutAfter(fault.direction, fault.afterBytes);

@@ -1,7 +1,7 @@
 // Flips one random bit in each of many copies of a database. No client receives wrong data, and no
 // member hangs. BIT_FLIPS sets the number of copies.
 import { cpSync, readFileSync, rmSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
 import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { usedPages } from '../../../node/src/storage/backend/testing/raw-file.ts';
@@ -51,7 +51,7 @@ test.each(variants([1, 3]))('on one member of %i', TIMEOUT, async (members) => {
   await member.stop();
   cpSync(member.dataDir, whole, { recursive: true });
   const outcomes: Record<string, number> = {};
-  const choices = fc.sample(fc.noBias(fc.tuple(fc.nat(), fc.nat())), COPIES);
+  const choices = await fc.sample(fc.noBias(fc.tuple(fc.nat(), fc.nat())), { numRuns: COPIES });
   for (const [choice, bit] of choices) {
     // A member of a cluster keeps its log, because it must not forget what it acknowledged.
     if (members === 1) {

@@ -2,7 +2,7 @@
 // configuration changes. After every step, before the job has seen it, every credential that was
 // ever issued is tried.
 import { X509Certificate } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import {
   CONFIG_MAPS,
@@ -260,7 +260,7 @@ export async function expectNothingOpens(
     ['revert volume', '1'],
   ];
   const length = { minLength: all.length, maxLength: all.length };
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.shuffledSubarray(all, length),
     fc.array(moment, length),
     async (faults, moments) => {
@@ -281,5 +281,5 @@ export async function expectNothingOpens(
       }
     },
   );
-  await fc.assert(property, { numRuns: RUNS, endOnFailure: true, unbiased: true });
+  await fc.assert(property, { numRuns: RUNS, endOnFailure: true, plugins: [fc.unbiased()] });
 }

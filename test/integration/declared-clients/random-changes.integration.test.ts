@@ -1,5 +1,5 @@
 // Random configurations, manual changes and interrupted runs, against a real member.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import type { KitClient, Ledger } from '../../../node/src/kubernetes/index.ts';
@@ -191,33 +191,30 @@ async function createManual(root: Client): Promise<void> {
 }
 
 test('the store ends up as declared, and no client ever has more than its old or its new access', async () => {
-  const property = fc.asyncProperty(
-    fc.array(round, { minLength: 3, maxLength: 5 }),
-    async (rounds) => {
-      await using server = await TestServer.start();
-      using root = new Client({ endpoints: [server.endpoint], user: 'root', password: 'secret' });
-      await createManual(root);
-      const scenario = new Scenario(root);
-      for (const { clients, manual, interruptions, completes } of rounds) {
-        const existing = await root.auth.users();
-        for (const [kind, index, grant] of manual) {
-          const account = scenario.working.filter(({ user }) => existing.includes(user))[index];
-          // An earlier change may have removed what this one needs.
-          if (account)
-            await MEDDLING[kind]!(root, account.user, account.client, grant).catch(() => {});
-        }
-        scenario.configure(clients);
-        for (const writes of interruptions)
-          await scenario.run(writes).catch((error: unknown) => {
-            if (!(error instanceof Interrupted)) throw error;
-          });
-        if (!completes) continue;
-        await scenario.run();
-        await scenario.expectDeclared();
+  const property = fc.property(fc.array(round, { minLength: 3, maxLength: 5 }), async (rounds) => {
+    await using server = await TestServer.start();
+    using root = new Client({ endpoints: [server.endpoint], user: 'root', password: 'secret' });
+    await createManual(root);
+    const scenario = new Scenario(root);
+    for (const { clients, manual, interruptions, completes } of rounds) {
+      const existing = await root.auth.users();
+      for (const [kind, index, grant] of manual) {
+        const account = scenario.working.filter(({ user }) => existing.includes(user))[index];
+        // An earlier change may have removed what this one needs.
+        if (account)
+          await MEDDLING[kind]!(root, account.user, account.client, grant).catch(() => {});
       }
+      scenario.configure(clients);
+      for (const writes of interruptions)
+        await scenario.run(writes).catch((error: unknown) => {
+          if (!(error instanceof Interrupted)) throw error;
+        });
+      if (!completes) continue;
       await scenario.run();
       await scenario.expectDeclared();
-    },
-  );
+    }
+    await scenario.run();
+    await scenario.expectDeclared();
+  });
   await fc.assert(property, { numRuns: RUNS, endOnFailure: true });
 }, 600_000);

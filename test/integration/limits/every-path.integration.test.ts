@@ -1,7 +1,7 @@
 // Random concurrent requests through all services and transports, compared with what a watcher sees
 // change in the store: no limit is exceeded or changed without root, and the audit log names
 // exactly the keys that changed.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { latin1FromBytes, utf8FromText as bytes } from '../../../node/src/base/index.ts';
 import { EventType, KeyValue } from '../../../node/src/wire/gen/kv.ts';
@@ -63,10 +63,9 @@ async function playRound(
     createRevisionOf: (key) => changes.findLast((one) => one.key === key)?.kv.createRevision ?? 0,
   });
   const { seed = 1 } = fc.readConfigureGlobal();
-  const queue = fc.sample(arbitrary, {
+  const queue = await fc.sample(fc.noBias(arbitrary), {
     seed: seed + round,
     numRuns: REQUESTS_PER_ROUND,
-    unbiased: true,
   });
   const send = async (): Promise<void> => {
     for (let next = queue.pop(); next !== undefined; next = queue.pop()) {

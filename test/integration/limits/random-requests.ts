@@ -1,5 +1,5 @@
 // Random requests to every service that reads or writes keys, over every transport.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { utf8FromText as bytes } from '../../../node/src/base/index.ts';
 import type { Method } from '../../../node/src/wire/index.ts';
 import * as rpc from '../../../node/src/wire/gen/rpc.ts';

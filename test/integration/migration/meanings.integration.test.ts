@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, normalize } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { buildConfig } from '../../../node/src/server-flags/build-config.ts';
@@ -106,7 +106,7 @@ const SETTINGS: Record<
 const SOURCES = ['flag', 'variable', 'YAML', 'quoted YAML'] as const;
 
 async function caseOf(seed: number) {
-  const draws = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 3 });
+  const draws = await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 3 });
   const pick = <T>(choices: readonly T[]): T => choices[draws.pop()! % choices.length]!;
   const name = pick(Object.keys(SETTINGS));
   const source = pick(SOURCES);

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import {
   neededPeerNames,
@@ -167,7 +167,7 @@ async function create(kit: KitFile, role: Role, shape: Shape): Promise<Credentia
 test('the reconciler objects to exactly the certificates with which a connection fails', async () => {
   const counts = { accepted: 0, rejected: 0 };
   const clusters = fc.record({ members: fc.integer({ min: 2, max: 9 }), pinIssuer: fc.boolean() });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     clusters,
     fc.constantFrom(...ROLES),
     shapes,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { checkLinearizable } from './linearizability.ts';
 import {
@@ -162,8 +162,8 @@ const kinds = fc.array(
   { minLength: 1, maxLength: 60 },
 );
 
-test('any history of a single copy passes, and fails if one response is corrupted', () => {
-  fc.assert(
+test('any history of a single copy passes, and fails if one response is corrupted', async () => {
+  await fc.assert(
     fc.property(kinds, (rows) => {
       const operations = rows.map(({ kind, of }, index): Operation => {
         if (kind === 'put') return { kind, value: `v${index}` };

@@ -1,5 +1,5 @@
 // Without a fault, a full link or a CPU limit only slows a cluster down.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { messageOf } from '../../../node/src/base/index.ts';
 import { PacketType } from '../../../node/src/peer/index.ts';
@@ -91,7 +91,7 @@ test('no load is taken for a fault, even one that times out', async () => {
     writers: fc.array(fc.nat(2), { minLength: 1, maxLength: 6 }),
   });
   const holds = async (load: Load) => void expect((await run(load)).reactions).toEqual([]);
-  await fc.assert(fc.asyncProperty(loads, holds), {
+  await fc.assert(fc.property(loads, holds), {
     numRuns: 15,
     endOnFailure: true,
   });

@@ -1,5 +1,5 @@
 // Synced data always survives a power failure, and only data that was written can appear.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { DiskFile } from '../../../node/src/base/index.ts';
 import { DiskWorld } from './testing/disk-world.ts';
@@ -104,7 +104,7 @@ async function run(world: DiskWorld, steps: readonly Step[]): Promise<Expected[]
 
 test('what was synced survives, and nothing appears that was never written', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40 }), fc.nat(), async (steps, seed) => {
+    fc.property(fc.array(step, { maxLength: 40 }), fc.nat(), async (steps, seed) => {
       const world = new DiskWorld(seed);
       world.rates = { latencyMs: 0, syncLatencyMs: 0, slowOneIn: 0, slowMs: 0 };
       const expected = await run(world, steps);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { RunReport } from '../report.ts';
 import type { PlannedFault, Scenario } from '../scenario.ts';
@@ -16,9 +16,9 @@ describe('minimizeList', () => {
 
   test('finds exactly the items that are needed, wherever they are', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.uniqueArray(fc.nat(200), { minLength: 1, maxLength: 60 }),
-        fc.infiniteStream(fc.boolean()),
+        fc.iterator(fc.boolean()),
         async (items, chosen) => {
           const needed = items.filter(() => chosen.next().value);
           const found = await minimizeList(

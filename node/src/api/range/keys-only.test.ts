@@ -1,5 +1,5 @@
 // Compares keys that are encoded straight from the index with the codec's encoding.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { hexFromBytes, runToCompletion } from '../../base/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
@@ -32,7 +32,7 @@ test('a keys-only range has the bytes of the decoded one, at any revision', asyn
     limit: fc.oneof(fc.constantFrom(-1, 0, 1), fc.nat(KEYS)),
     revision: fc.oneof(fc.constant(0), fc.nat(store.revision)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(requests, (fields) => {
       const request = RangeRequest.create({ ...fields, keysOnly: true });
       const { kvs, count } = store.range(request.key, request.rangeEnd, request);

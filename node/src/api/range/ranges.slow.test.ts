@@ -1,5 +1,5 @@
 // Compares ranges built from stored bytes with ranges built from decoded messages.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, expect, test } from 'vitest';
 import { utf8FromText, type Clock } from '../../base/index.ts';
 import { executeRange, executeReadOnlyTxn } from '../../apply/index.ts';
@@ -89,7 +89,7 @@ test('any range matches the contents of the store', async () => {
     keysOnly: fc.boolean(),
   });
   await fc.assert(
-    fc.asyncProperty(requests, async (fields) => {
+    fc.property(requests, async (fields) => {
       const request = RangeRequest.create(fields);
       expect(await range(request)).toEqual(expected(request));
     }),
@@ -114,7 +114,7 @@ test('a filtered or descending range equals that of a transaction, which sorts i
     maxCreateRevision: bound,
   });
   await fc.assert(
-    fc.asyncProperty(requests, async (fields) => {
+    fc.property(requests, async (fields) => {
       const request = RangeRequest.create(fields);
       expect(await range(request)).toEqual(expected(request));
     }),
@@ -233,7 +233,7 @@ test('a range read in steps has the same keys and count as the store, and counts
   });
   const marks = (kvs: KeyValue[]) => kvs.map(({ modRevision }) => modRevision);
   await fc.assert(
-    fc.asyncProperty(fields, async (asked) => {
+    fc.property(fields, async (asked) => {
       const { kvs, count } = fake.store.range(text('k'), text('l'), asked);
       const before = fake.store.totals.ranges;
       for (const response of [await range(all(asked)), expected(all(asked))])

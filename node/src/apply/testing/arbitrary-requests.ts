@@ -1,5 +1,5 @@
 // Random requests over a small key set, so that they overlap.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bytesFromLatin1 } from '../../base/index.ts';
 import {
   Compare,

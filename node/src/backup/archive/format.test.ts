@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { timestampOf } from '../../apply/index.ts';
 import { present } from '../../base/index.ts';
@@ -125,7 +125,7 @@ test('a late upload from an abandoned history is never mixed into the log', asyn
 test('arbitrary content of a block or a record is an error, not a crash', async () => {
   const { destination, writer } = await fixture();
   await destination.remove(manifestObject(manifestAt('2026-01-01T00:00:00Z').name));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       const length = Buffer.alloc(4);
       length.writeUInt32BE(bytes.length);
@@ -139,7 +139,7 @@ test('arbitrary content of a block or a record is an error, not a crash', async 
     }),
   );
   await fc.assert(
-    fc.asyncProperty(fc.oneof(fc.json(), fc.string()), async (text) => {
+    fc.property(fc.oneof(fc.json(), fc.string()), async (text) => {
       await destination.put(timelineObject(writer.id), Buffer.from(text));
       expect(await loadArchive(destination)).toMatchObject({ brokenTimelines: [writer.id] });
     }),

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Listing } from './destination.ts';
 import { directoryListing } from './directory-listing.ts';
@@ -18,7 +18,7 @@ function temporaryDirectory(): string {
 
 async function expectOrdered(open: () => Listing): Promise<void> {
   const page = fc.tuple(fc.integer({ min: 95, max: 185 }), fc.integer({ min: 1, max: 50 }));
-  const property = fc.asyncProperty(fc.array(page), async (pages) => {
+  const property = fc.property(fc.array(page), async (pages) => {
     const listing = open();
     for (const [from, limit] of [[0, 10] as const, ...pages]) {
       const after = from < 100 ? '' : String(from);

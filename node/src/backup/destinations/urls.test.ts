@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isBackupError } from '../errors.ts';
 import { parseAzureUrl, parseGcsUrl, urlOf } from './urls.ts';
 
-test('a configured destination survives its URL', () => {
+test('a configured destination survives its URL', async () => {
   const prefix = fc.array(fc.stringMatching(/^[a-z%?&#= ü]+$/)).map((parts) => parts.join('/'));
   const endpoint = fc.constantFrom('', 'http://127.0.0.1:10000/account');
   const property = fc.property(fc.record({ prefix, endpoint }), (place) => {
@@ -12,7 +12,7 @@ test('a configured destination survives its URL', () => {
     const gcs = { bucket: 'my_backups', ...place };
     expect(parseGcsUrl(urlOf({ kind: 'gcs', ...gcs, prefix: `/${place.prefix}/` }))).toEqual(gcs);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.each([
@@ -27,7 +27,7 @@ test.each([
   expect(() => parseAzureUrl(url)).not.toThrow('secret');
 });
 
-test('any text is parsed or explained', () => {
+test('any text is parsed or explained', async () => {
   const start = fc.constantFrom('gs://', 'gs://abc/', 'gs://abc?endpoint=', 'azure://abc/abc/');
   const property = fc.property(start, fc.string(), (scheme, rest) => {
     try {
@@ -36,5 +36,5 @@ test('any text is parsed or explained', () => {
       expect(isBackupError(error, 'Destination')).toBe(true);
     }
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Flags } from '../../terminal/flags.ts';
 import { timeOf } from './time.ts';
@@ -44,9 +44,9 @@ test.each([
   expect(() => read(text)).toThrow(/^invalid --time .*with a time zone, such as/);
 });
 
-test('a time is the same instant in every zone', () => {
+test('a time is the same instant in every zone', async () => {
   const quarters = fc.integer({ min: -48, max: 56 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(2 ** 31), quarters, (seconds, quarter) => {
       const local = new Date((seconds + quarter * 900) * 1000).toISOString().slice(0, 19);
       const size = new Date(Math.abs(quarter) * 900_000).toISOString().slice(11, 16);

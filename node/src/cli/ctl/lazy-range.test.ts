@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import { RangeResponse, RangeStreamResponse, ResponseHeader } from '../../wire/gen/rpc.ts';
@@ -21,8 +21,8 @@ const response = fc
   })
   .map((fields) => RangeResponse.create(fields));
 
-test('the parts of a stream give what decoding them as one message gives', () => {
-  fc.assert(
+test('the parts of a stream give what decoding them as one message gives', async () => {
+  await fc.assert(
     fc.property(fc.array(response, { maxLength: 4 }), (responses) => {
       const parts = responses.map((rangeResponse) =>
         decode(RANGE_STREAM.response, encode(RangeStreamResponse, { rangeResponse })),

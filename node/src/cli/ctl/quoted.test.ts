@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { quoted } from './quoted.ts';
 import { unquoted } from './unquoted.ts';
@@ -16,7 +16,7 @@ test.each<[string | Uint8Array, string]>([
   expect(quoted(value)).toBe(text);
 });
 
-test('any bytes are quoted as valid text that unquotes to them', () => {
+test('any bytes are quoted as valid text that unquotes to them', async () => {
   const edges = fc.constantFrom(
     0x22,
     0x5c,
@@ -33,7 +33,7 @@ test('any bytes are quoted as valid text that unquotes to them', () => {
     0xf8,
   );
   const anyBytes = fc.array(fc.oneof(edges, fc.nat(255)), { size: 'medium' });
-  fc.assert(
+  await fc.assert(
     fc.property(anyBytes, (bytes) => {
       expect([...unquoted(quoted(Uint8Array.from(bytes)))!]).toEqual(bytes);
     }),

@@ -1,7 +1,7 @@
 // Each .pb file is a value that kube-apiserver 1.36 stored in etcd. The .json file is its response
 // for that object, without the resourceVersion, which is not stored.
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeObject } from './decode.ts';
 
@@ -15,10 +15,10 @@ test.each(['persistent-volume', 'lease', 'network-policy'])(
   },
 );
 
-test('corrupt data is reported without throwing', () => {
+test('corrupt data is reported without throwing', async () => {
   const whole = read('lease.pb').subarray(4);
   const damage = fc.tuple(fc.nat(whole.length - 1), fc.nat(255));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(damage, { minLength: 1, maxLength: 5 }), (changes) => {
       const bytes = Buffer.from(whole);
       for (const [at, byte] of changes) bytes[at] = byte;

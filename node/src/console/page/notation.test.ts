@@ -1,15 +1,15 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { read, write, type Notation } from './notation.ts';
 
 const utf8 = (text: string) => new TextEncoder().encode(text);
 
-test('bytes either round-trip or are rejected for the notation', () => {
+test('bytes either round-trip or are rejected for the notation', async () => {
   const ends = fc.constantFrom('a', 'ü', '\r\n', '\n', '\r', '\0', '\ufeff');
   const lines = fc.array(ends, { maxLength: 6 }).map((parts) => utf8(parts.join('')));
   const bytes = fc.oneof(fc.uint8Array({ maxLength: 50 }), lines);
   const notations = fc.constantFrom<Notation>('text', 'hex', 'base64');
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, notations, (value, notation) => {
       let written;
       try {

@@ -1,8 +1,8 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { keyFromLabel, keyLabel } from './text.ts';
 
-test('any name can be typed as it is displayed', () => {
+test('any name can be typed as it is displayed', async () => {
   const parts = fc.oneof(
     fc.constantFrom(
       '\\',
@@ -19,7 +19,7 @@ test('any name can be typed as it is displayed', () => {
     ),
     fc.string({ unit: 'binary', maxLength: 1 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(parts), (all) => keyFromLabel(keyLabel(all.join(''))) === all.join('')),
     { numRuns: 2_000 },
   );

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { commonPrefix, squarified } from './treemap.ts';
 
-test('areas are proportional to their sizes and stay within the bounds', () => {
+test('areas are proportional to their sizes and stay within the bounds', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 1_000_000 }), { minLength: 1, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.integer({ min: 50, max: 2_000 }), (given, width) => {
       const sorted = given.toSorted((a, b) => b - a);
       const found = squarified(sorted, { left: 0, top: 0, width, height: 300 });

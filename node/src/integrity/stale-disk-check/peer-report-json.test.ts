@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { jsonFromPeerReport, peerReportFromJson } from './peer-report-json.ts';
 
@@ -29,8 +29,8 @@ const told = fc.record({
   members: fc.array(member),
 });
 
-test('a peer report round-trips through JSON', () => {
-  fc.assert(
+test('a peer report round-trips through JSON', async () => {
+  await fc.assert(
     fc.property(told, (one) => {
       expect(peerReportFromJson(jsonFromPeerReport(one))).toEqual(one);
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Entry, Message, MessageType, Snapshot } from '../../wire/gen/raft.ts';
 import { DecodeError, Writer } from '../../wire/index.ts';
@@ -83,8 +83,8 @@ function decodeInPieces(decoder: FrameDecoder, stream: Uint8Array, lengths: numb
 
 const pieces = fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1, maxLength: 6 });
 
-test('the message stream round-trips any messages, with any chunking', () => {
-  fc.assert(
+test('the message stream round-trips any messages, with any chunking', async () => {
+  await fc.assert(
     fc.property(fc.array(message, { maxLength: 8 }), pieces, (messages, lengths) => {
       const stream = encodeAll(new MessageEncoder(), messages);
       expect(decodeInPieces(new MessageDecoder(), stream, lengths)).toEqual(messages);
@@ -92,8 +92,8 @@ test('the message stream round-trips any messages, with any chunking', () => {
   );
 });
 
-test('the msgappv2 stream round-trips a leader’s appends, with any chunking', () => {
-  fc.assert(
+test('the msgappv2 stream round-trips a leader’s appends, with any chunking', async () => {
+  await fc.assert(
     fc.property(replication, pieces, (messages, lengths) => {
       const stream = encodeAll(new MsgAppV2Encoder(), messages);
       expect(decodeInPieces(new MsgAppV2Decoder(2n, 1n), stream, lengths)).toEqual(messages);
@@ -125,7 +125,7 @@ test('link heartbeats match etcd’s encoding and are not delivered', () => {
   expect(messages).toEqual([]);
 });
 
-test('invalid input throws only the documented errors', () => {
+test('invalid input throws only the documented errors', async () => {
   const attempt = (decoder: FrameDecoder, stream: Uint8Array, lengths: number[]): void => {
     try {
       decodeInPieces(decoder, stream, lengths);
@@ -133,7 +133,7 @@ test('invalid input throws only the documented errors', () => {
       if (!(error instanceof StreamFormatError || error instanceof DecodeError)) throw error;
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), pieces, (noise, lengths) => {
       attempt(new MessageDecoder(), noise, lengths);
       attempt(new MsgAppV2Decoder(2n, 1n), noise, lengths);
@@ -141,7 +141,7 @@ test('invalid input throws only the documented errors', () => {
     { numRuns: 500 },
   );
   const position = fc.nat();
-  fc.assert(
+  await fc.assert(
     fc.property(replication, position, fc.nat(255), pieces, (messages, at, value, lengths) => {
       const stream = encodeAll(new MsgAppV2Encoder(), messages);
       if (stream.length > 0) stream[at % stream.length] = value;
@@ -177,8 +177,8 @@ test('out-of-order entries and unknown frame types are rejected', () => {
   expect(() => new MsgAppV2Decoder(2n, 1n).push(Uint8Array.of(7), [])).toThrow('type 7');
 });
 
-test('uint64 is big-endian up to 2^53', () => {
-  fc.assert(
+test('uint64 is big-endian up to 2^53', async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (value) => {
       const target = new Uint8Array(8);
       writeUint64(target, 0, value);

@@ -1,13 +1,13 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bytesFromLatin1, concatBytes } from '../../base/bytes.ts';
 import { StreamFormatError } from './frames.ts';
 import { ChunkedDecoder, parseResponseHead } from './http-stream.ts';
 
-test('strips the chunk framing, however the body is split', () => {
+test('strips the chunk framing, however the body is split', async () => {
   const body = fc.array(fc.uint8Array({ minLength: 1, maxLength: 100 }), { maxLength: 10 });
   const pieces = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(body, pieces, fc.boolean(), (chunks, lengths, extended) => {
       const framed = chunks.flatMap((chunk) => [
         bytesFromLatin1(`${chunk.length.toString(16)}${extended ? ';name=value' : ''}\r\n`),

@@ -1,5 +1,5 @@
 // Whole clusters are tested in test/simulation/cluster/routing.slow.test.ts.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { eventually } from '../../platform/testing/waiting.ts';
 import { concatBytes } from '../../base/index.ts';
@@ -123,7 +123,7 @@ test.each([
   expect([port.received.length, forwarded().length]).toEqual(expected);
 });
 
-test('no packet makes a router throw, or reaches raft', () => {
+test('no packet makes a router throw, or reaches raft', async () => {
   const { router, port } = loneNode();
   const id = fc.bigInt(0n, 4n);
   const route = fc
@@ -143,7 +143,7 @@ test('no packet makes a router throw, or reaches raft', () => {
     context: fc.oneof(route, path, fc.uint8Array()),
   };
   const responses = fc.array(fc.record(fields).map((one) => Message.create(one)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ ...fields, responses }), id, (packet, from) => {
       router.receive([Message.create(packet)], from, 'post');
       router.send([heartbeat(2n, from)]);

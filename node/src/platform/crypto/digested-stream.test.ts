@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DigestedStream } from './digested-stream.ts';
 
@@ -20,19 +20,14 @@ async function read(stream: DigestedStream): Promise<Buffer> {
 test('the results do not depend on how the stream is split', async () => {
   const data = fc.uint8Array({ maxLength: 200, size: 'max' });
   await fc.assert(
-    fc.asyncProperty(
-      data,
-      fc.boolean(),
-      fc.array(fc.nat(70)),
-      async (bytes, hasDigest, lengths) => {
-        const whole = Buffer.concat(hasDigest ? [bytes, sha256(bytes)] : [bytes]);
-        const stream = new DigestedStream(inPieces(whole, lengths));
-        expect(await read(stream)).toEqual(whole);
-        expect(stream.bytes).toBe(whole.length);
-        expect(stream.sha256).toBe(sha256(whole).toString('hex'));
-        expect(stream.endsWithOwnDigest).toBe(hasDigest);
-      },
-    ),
+    fc.property(data, fc.boolean(), fc.array(fc.nat(70)), async (bytes, hasDigest, lengths) => {
+      const whole = Buffer.concat(hasDigest ? [bytes, sha256(bytes)] : [bytes]);
+      const stream = new DigestedStream(inPieces(whole, lengths));
+      expect(await read(stream)).toEqual(whole);
+      expect(stream.bytes).toBe(whole.length);
+      expect(stream.sha256).toBe(sha256(whole).toString('hex'));
+      expect(stream.endsWithOwnDigest).toBe(hasDigest);
+    }),
   );
 });
 

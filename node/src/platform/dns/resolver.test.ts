@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { DnsServer } from '../testing/dns-server.ts';
 import { NameResolver } from './resolver.ts';
@@ -147,7 +147,7 @@ describe('system configuration', () => {
     expect(parseSources(text)).toEqual(sources);
   });
 
-  it('tolerates any content', () => {
+  it('tolerates any content', async () => {
     const word = fc.constantFrom(
       'hosts:',
       'options ',
@@ -163,7 +163,7 @@ describe('system configuration', () => {
       ' ',
       '\n',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: word }), (text) => {
         expect(parseResolvConf(text, {}, 'h').ndots).toBeLessThanOrEqual(15);
         expect(parseSources(text)).not.toEqual([]);

@@ -1,7 +1,7 @@
 // Which chains are valid is compared with etcd in
 // test/integration/tls/certificate-parity.integration.test.ts.
 import { X509Certificate } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { extension, issue, type Issued } from '../testing/certificate-issuer.ts';
 import { hasValidChain } from './chain.ts';
@@ -17,7 +17,7 @@ it('rejects a chain in which any byte was changed, and never throws', async () =
   const isValid = (presented: X509Certificate[]): boolean =>
     hasValidChain(presented, [parsed(root)], 'client', Date.now());
   expect(isValid(chain)).toBe(true);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1), fc.nat(999), fc.integer({ min: 1, max: 255 }), (which, offset, bits) => {
       const bytes = Buffer.from(chain[which]!.raw);
       bytes[offset % bytes.length]! ^= bits;

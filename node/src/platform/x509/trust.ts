@@ -31,9 +31,7 @@ export function createTlsContext({ key, ...others }: ContextOptions): tls.Secure
 }
 
 /** Node's CAs and those of the operating system, which Go trusts when it is given no CA file. */
-export function machineCas(): string[] | undefined {
-  // The client also runs on Node 20, which cannot list them.
-  if (!Object.hasOwn(tls, 'getCACertificates')) return undefined;
+export function machineCas(): string[] {
   return [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])];
 }
 

@@ -1,6 +1,6 @@
 // Single-key requests are written directly as bytes and all others as strings. The output must be
 // identical.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SILENT_LOGGER } from '../../base/index.ts';
 import { FakeCall } from '../../api/testing/fake-call.ts';
@@ -79,8 +79,8 @@ test('records fit even if the member name is very long', async () => {
   for (const fields of lines) expect(fields).toContainEqual(['member', name]);
 });
 
-test('numbers are written correctly', () => {
-  fc.assert(
+test('numbers are written correctly', async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (value) => {
       const target = Buffer.alloc(20);
       expect(target.toString('latin1', 1, writeNumber(target, 1, value))).toBe(String(value));

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { OpenBatch, headLine, type ChainPosition } from './chain.ts';
 import { verifyLogs } from './verify.ts';
@@ -76,7 +76,7 @@ test('verification passes only for a span that is exactly as it was written', as
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-tampering-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const outcomes = new Set<string>();
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 3 }),
     fc.array(damage, { maxLength: 3 }),
     fc.boolean(),

@@ -1,5 +1,5 @@
 // Compares prefix reports with a key-by-key count.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, expect, test } from 'vitest';
 import { SILENT_LOGGER, latin1FromBytes, prefixEnd, utf8FromText } from '../../base/index.ts';
 import { MvccStore } from '../../storage/mvcc/index.ts';
@@ -68,7 +68,7 @@ const key = fc
 
 test('each prefix reports the count and size of its keys, whatever their form', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(key, { minLength: 1 }),
       fc.integer({ min: 1, max: 4 }),
       async (keys, depth) => {

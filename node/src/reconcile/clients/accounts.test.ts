@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NO_CLIENT_STATE, parseClientState, writeClientState } from '../../kubernetes/index.ts';
 import { testClient } from '../testing/kit.ts';
@@ -47,13 +47,13 @@ test('the state of version 0.3 is read, and written for a downgrade', () => {
   });
 });
 
-test('a damaged state is read as one that can be written and read again', () => {
+test('a damaged state is read as one that can be written and read again', async () => {
   const field = fc.oneof(fc.jsonValue(), fc.constant({}));
   const stored = fc.record(
     { ledger: field, credentials: field, users: field, report: field },
     { requiredKeys: ['credentials'] },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(stored, (value) => {
       const text = writeClientState(parseClientState(JSON.stringify(value)));
       expect(writeClientState(parseClientState(text))).toBe(text);

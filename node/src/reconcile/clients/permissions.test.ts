@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ACCESSES } from '../../kubernetes/index.ts';
 import { declaredPermissions, rightsOf } from '../testing/permissions.ts';
@@ -16,7 +16,7 @@ const heldGrants = fc.uniqueArray(
   { selector: ({ key, rangeEnd }) => `${key} ${rangeEnd}`, maxLength: 4 },
 );
 
-test('a role keeps what old and new permissions share, and never exceeds both', () => {
+test('a role keeps what old and new permissions share, and never exceeds both', async () => {
   const declared = declaredPermissions.map((all) => all.map(grantOf));
   const property = fc.property(fc.oneof(heldGrants, declared), declared, (first, wanted) => {
     const before = rightsOf(first);
@@ -35,5 +35,5 @@ test('a role keeps what old and new permissions share, and never exceeds both', 
     }
     expect(new Set(held)).toEqual(new Set(wanted));
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });

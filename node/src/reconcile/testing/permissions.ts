@@ -1,5 +1,5 @@
 // Random permissions over a few keys, and what they allow.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ACCESSES, type KitPermission } from '../../kubernetes/index.ts';
 import { grantOf, type Grant } from '../clients/permissions.ts';
 

@@ -1,5 +1,5 @@
 // What is listed of an archive, and what that costs.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { loadCatalog } from '../../backup/catalog.ts';
 import { coverageOf } from '../../backup/archive/coverage.ts';
@@ -52,7 +52,7 @@ test('skipping the parts of merged segments never changes which entries are avai
     ofSecondArchiver: fc.array(second, { maxLength: 3 }),
     savesRequests: fc.boolean(),
   });
-  const property = fc.asyncProperty(faults, async (input) => {
+  const property = fc.property(faults, async (input) => {
     const destination = new MemoryDestination(() => 0);
     const available = new Set<number>();
     const add = (from: number, length: number, isDamaged = false): void => {

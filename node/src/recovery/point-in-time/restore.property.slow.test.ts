@@ -1,5 +1,5 @@
 // Invariant: restoring a time or a revision gives the state that the cluster had there.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Replay } from '../../server/index.ts';
 import { PermissionType } from '../../wire/gen/auth.ts';
@@ -130,7 +130,7 @@ async function stateOf(state: State) {
 
 test('every restored point equals the state that the cluster had', async () => {
   const steps = fc.array(step, { minLength: 6, maxLength: 6 });
-  const property = fc.asyncProperty(steps, fc.nat(), async (history, pick) => {
+  const property = fc.property(steps, fc.nat(), async (history, pick) => {
     const cluster = await ArchivedCluster.start();
     const { destination, state } = cluster;
     const source = { destination, key: undefined };

@@ -1,5 +1,5 @@
 // Restores to a time when the leaders' clocks jumped. docs/design/clocks.md has the promises.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
 import { loadArchive } from '../../backup/archive/catalog.ts';
 import { clockWarnings, coverageOf } from '../../backup/archive/coverage.ts';
@@ -137,7 +137,7 @@ test('a silence without writes is uncertain if one leader kept it, or uploads co
 
 test('with random jumps, a restore near them is right or uncertain', async () => {
   const errors = fc.constantFrom(0, 0, 0, 0, -YEAR, -HOUR, -400, -30, 30, 400, HOUR, YEAR);
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(errors, { minLength: 1, maxLength: 8 }),
     fc.integer({ min: 1, max: 12 }),
     async (middle, perSegment) => {

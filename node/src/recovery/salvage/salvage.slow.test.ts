@@ -1,5 +1,5 @@
 // A salvage never invents data: every key has its true value, or is listed as lost.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { SILENT_LOGGER, bytesFromLatin1 as bytes, latin1FromBytes } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
@@ -98,7 +98,7 @@ const leavesOf = (pages: ReturnType<typeof usedPages>) =>
 
 test('one flipped bit in any page of a single member loses nothing', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat(), fc.nat(4079 * 8), async (n, bit) => {
+    fc.property(fc.nat(), fc.nat(4079 * 8), async (n, bit) => {
       const result = await salvaged(1, (pages) => {
         pages[n % pages.length]!.page.bytes[16 + (bit >>> 3)]! ^= 1 << (bit & 7);
       });
@@ -141,7 +141,7 @@ test('whatever is damaged on three members, data differs only if a loss is repor
     maxLength: 24,
   });
   await fc.assert(
-    fc.asyncProperty(hits, async (chosen) => {
+    fc.property(hits, async (chosen) => {
       const { wrong, gaps, warnings } = await salvaged(3, (pages, member) => {
         for (const [, n, at] of chosen.filter(([one]) => one === member))
           pages[n % pages.length]!.page.bytes.fill(85, at % 2000, at);

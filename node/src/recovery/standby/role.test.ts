@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   NEW_PRIMARY,
@@ -34,12 +34,12 @@ const decide = (candidates: StandbyState['candidates'], name: string, waitedMs: 
     waitedMs,
   })?.promotion;
 
-test('a promotion starts on equal copies, and passes over no candidate that may be up', () => {
+test('a promotion starts on equal copies, and passes over no candidate that may be up', async () => {
   const position = fc
     .tuple(fc.integer({ min: 1, max: 3 }), fc.boolean())
     .map((args) => positionAt(...args));
   const name = fc.constantFrom(...Object.keys(members));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.dictionary(name, position),
       name,

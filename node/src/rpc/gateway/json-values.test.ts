@@ -1,17 +1,17 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { JsonValues } from './json-values.ts';
 
 const MAX_BYTES = 300_000;
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
-test('consecutive objects are yielded individually, with any chunking', () => {
+test('consecutive objects are yielded individually, with any chunking', async () => {
   const object = fc.dictionary(fc.string({ unit: 'binary' }), fc.jsonValue(), { maxKeys: 4 });
   const space = fc.constantFrom('', ' ', '\n', '\r\n\t');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(object, space), { maxLength: 5 }),
-      fc.infiniteStream(fc.integer({ min: 1, max: 9 })),
+      fc.iterator(fc.integer({ min: 1, max: 9 })),
       (objects, sizes) => {
         const text = bytes(objects.map(([one, behind]) => JSON.stringify(one) + behind).join(''));
         const values = new JsonValues(MAX_BYTES);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MessageReader } from './message-reader.ts';
 
@@ -19,8 +19,8 @@ const size = fc.oneof(
   fc.integer({ min: 1000, max: 400_000 }),
 );
 
-test('messages are reassembled with any chunking, and unreferenced chunks may be overwritten', () => {
-  fc.assert(
+test('messages are reassembled with any chunking, and unreferenced chunks may be overwritten', async () => {
+  await fc.assert(
     fc.property(
       fc.array(size, { minLength: 1, maxLength: 6 }),
       fc.array(fc.integer({ min: 1, max: 70_000 }), { minLength: 1, maxLength: 20 }),

@@ -1,5 +1,5 @@
 // The examples of RFC 7541 appendix C, and round trips.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { HpackDecoder, HpackError } from './decoder.ts';
 import { encodeHeaders } from './encoder.ts';
@@ -123,8 +123,8 @@ test('a list over the limit is truncated, and the table stays in sync', () => {
   expect(decoder.decode(hex('be'), 0, 1).fields[0]?.value).toBe('a'.repeat(16));
 });
 
-test('every latin1 text survives Huffman coding', () => {
-  fc.assert(
+test('every latin1 text survives Huffman coding', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       const text = Buffer.from(bytes).toString('latin1');
       const coded = new Uint8Array(huffmanLength(text));
@@ -134,14 +134,14 @@ test('every latin1 text survives Huffman coding', () => {
   );
 });
 
-test('encoded blocks round-trip through the decoder', () => {
+test('encoded blocks round-trip through the decoder', async () => {
   const text = fc.string({ unit: 'binary-ascii', maxLength: 40 });
   const value = text.map((raw) => raw.replace(/[\0\r\n]/g, '').trim());
   const name = fc.oneof(
     fc.constantFrom(':status', 'content-type', 'grpc-status'),
     fc.stringMatching(/^[a-z-]{1,200}$/),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(name, value)), (pairs) => {
       const block = encodeHeaders(pairs);
       const list = new HpackDecoder(4096, 1 << 20).decode(block, 0, block.length);

@@ -1,6 +1,6 @@
 // The rules of the queue. test/integration/isolation checks the promises with whole calls.
 import type { Socket } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryAccount } from './account.ts';
@@ -175,7 +175,7 @@ test('the accounts add up after every step, and to zero at the end', async () =>
     bytes: fc.constantFrom(100, 4000, MB, 9 * MB, 70 * MB),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 30, maxLength: 80 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 30, maxLength: 80 }), async (steps) => {
       const { budget, open, pass } = setUp();
       const accounts = ['a', 'a', 'b', 'c'].map((host) => open(host));
       const calls = [...accounts, ...accounts].map((account) => new Reservation(account));

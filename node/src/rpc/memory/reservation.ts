@@ -1,6 +1,5 @@
 // The memory that one call may use: first for its request, and then for its response.
 import type { Backpressure } from '../../base/call.ts';
-import { withResolvers } from '../../base/resolvers.ts';
 import { CALL_BYTES, type MemoryAccount } from './account.ts';
 import type { Waiter } from './wait-queue.ts';
 
@@ -30,7 +29,7 @@ export class Reservation implements Backpressure, Waiter {
     this.missingBytes = Math.ceil(bytes) - this.bytes;
     if (this.waiter === undefined && !budget.tryGrant(this)) {
       this.countUpload(-1);
-      this.waiter = withResolvers();
+      this.waiter = Promise.withResolvers<void>();
       budget.enqueue(this);
     }
     return this.waiter?.promise;

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Writable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { limitWrites } from './short-writes.ts';
 
@@ -29,5 +29,5 @@ test('any writes arrive in order, in pieces within the limit', async () => {
     expect(Buffer.concat(pieces)).toEqual(Buffer.concat(written.map((part) => Buffer.from(part))));
     expect(pieces.filter(({ length }) => length > writeBytes)).toEqual([]);
   };
-  await fc.assert(fc.asyncProperty(parts, fc.integer({ min: 1, max: 150 }), holds));
+  await fc.assert(fc.property(parts, fc.integer({ min: 1, max: 150 }), holds));
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EtcdError } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
@@ -174,7 +174,7 @@ describe('linearizable reads', () => {
 test('no read completes until an index confirmed after it started has been applied', async () => {
   const step = fc.constantFrom('read', 'answer', 'commit', 'apply', 'lose', 'wait');
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
       const { clock, asked, state, reads } = setUp();
       let commit = state.applied;
       let responded = 0;

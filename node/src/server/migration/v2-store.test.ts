@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Membership, entryRequest, v2RequestIn, type ClusterMember } from '../../apply/index.ts';
 import { SILENT_LOGGER, bytesFromLatin1, utf8FromText } from '../../base/index.ts';
@@ -72,8 +72,8 @@ test('requests that leave no key are harmless', () => {
   expect(() => assertNoV2Keys(config, ['/1/stored/key'], entries)).not.toThrow();
 });
 
-test('a v2 request is told from a v3 request that starts with any ID', () => {
-  fc.assert(
+test('a v2 request is told from a v3 request that starts with any ID', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(1n, 2n ** 64n - 1n), (id) => {
       const v3 = InternalRaftRequest.create({ id, alarm: AlarmRequest.create() });
       expect(v2RequestIn(encode(InternalRaftRequest, v3))).toBeUndefined();

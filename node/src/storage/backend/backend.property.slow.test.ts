@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bytesFromLatin1 as bytes, latin1FromBytes } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
@@ -269,7 +269,7 @@ test('random operations match a Map and produce a file that bbolt accepts', asyn
     console.warn('skipped: bbolt is not built (test/conformance/build-oracles.sh)');
   let runs = 0;
   await fc.assert(
-    fc.asyncProperty(steps, async (steps) => {
+    fc.property(steps, async (steps) => {
       const run = new Run(new MemoryDisk());
       await run.open();
       for (const [serial, step] of steps.entries()) {
@@ -301,7 +301,7 @@ function randomFrom(seed: number): () => number {
 
 test('after a crash at any point, the file holds the last durable commit or the one in progress', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, fc.noBias(fc.nat()), async (steps, seed) => {
+    fc.property(steps, fc.noBias(fc.nat()), async (steps, seed) => {
       const chance = randomFrom(seed);
       // Few runs have more operations than this.
       const crashAt = Math.floor(chance() * 200);

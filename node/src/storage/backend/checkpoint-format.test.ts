@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RecordedPages } from './checkpoint-format.ts';
 import { PageSet } from './free-pages.ts';
@@ -9,12 +9,12 @@ const idsOf = (set: PageSet): number[] => {
   return ids;
 };
 
-test('commit frames reproduce the free pages of files that grow and shrink', () => {
+test('commit frames reproduce the free pages of files that grow and shrink', async () => {
   // The largest bitmaps span several blocks.
   const commit = fc
     .constantFrom(100, 33_000, 150_000)
     .chain((highWater) => fc.tuple(fc.constant(highWater), fc.uniqueArray(fc.nat(highWater - 1))));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(commit, { minLength: 1 }), (commits) => {
       let writer = new RecordedPages();
       const bodies: Uint8Array[] = [];

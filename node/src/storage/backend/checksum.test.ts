@@ -1,5 +1,5 @@
 // Whatever happens to a page that has a checksum, its content is never read, copied or sent.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { bytesFromLatin1 as bytes, concatBytes } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
@@ -89,7 +89,7 @@ const READERS = {
 test.each(Object.entries(DAMAGE))('%s in any page is detected by every reader', async (_, harm) => {
   const readers = fc.constantFrom(...Object.values(READERS));
   await fc.assert(
-    fc.asyncProperty(fc.nat(PAGES.length - 1), fc.nat(9999), readers, async (n, at, read) => {
+    fc.property(fc.nat(PAGES.length - 1), fc.nat(9999), readers, async (n, at, read) => {
       const file = FILE.slice();
       const { id, bytes: original } = PAGES[n]!;
       const page = file.subarray(id * TEST_PAGE_BYTES).subarray(0, original.length);

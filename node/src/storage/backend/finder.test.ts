@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bytesFromLatin1 as bytes, latin1FromBytes } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
@@ -23,7 +23,7 @@ test('a finder matches get for pages and the open batch, in any order', async ()
     fc.integer({ min: 0, max: numberOf(1610) }),
   );
   const keys = fc.array(key, { maxLength: 100 });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, fc.boolean(), (numbers, ascending) => {
       if (ascending) numbers.sort((a, b) => a - b);
       const finder = bucket.finder();

@@ -1,5 +1,5 @@
 // Appending after a leaf of large values starts a new leaf.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { latin1FromBytes } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
@@ -35,7 +35,7 @@ const steps = fc.array(
 
 test('any changes at the end of a bucket leave a valid file with the same content', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, async (all) => {
+    fc.property(steps, async (all) => {
       const world = { disk: new MemoryDisk(), clock: new FakeClock() };
       const backend = await openBackend(world);
       const bucket = backend.bucket('key');

@@ -1,17 +1,17 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PageSet } from './free-pages.ts';
 import { RunFinder } from './run-finder.ts';
 
 const END = 5_000;
 
-test('finds the same runs as a search from the start', () => {
+test('finds the same runs as a search from the start', async () => {
   const nearBlockEnd = fc
     .tuple(fc.integer({ min: 1, max: 4 }), fc.integer({ min: -12, max: 12 }))
     .map(([block, offset]) => block * 1024 + offset);
   const length = fc.oneof(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 900, max: 1100 }));
   const step = fc.record({ frees: fc.boolean(), first: nearBlockEnd, length });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { size: 'medium' }), (steps) => {
       const free = new PageSet();
       const finder = new RunFinder(free);

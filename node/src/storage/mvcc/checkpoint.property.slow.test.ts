@@ -1,6 +1,6 @@
 // After any history and any crash, a store opened from the checkpoint equals one opened by reading
 // the whole database.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { utf8FromText } from '../../base/index.ts';
 import { DiskError, MemoryDisk } from '../../base/testing/memory-disk.ts';
@@ -103,7 +103,7 @@ test('a store opened from the checkpoint equals one opened by a full scan', asyn
       for (let i = 0; i < turns; i++) await Promise.resolve();
     }
   };
-  await fc.assert(fc.asyncProperty(fc.array(step, { minLength: 30, maxLength: 70 }), run), {
+  await fc.assert(fc.property(fc.array(step, { minLength: 30, maxLength: 70 }), run), {
     numRuns: 20,
   });
   for (const count of Object.values(seen)) expect(count).toBeGreaterThan(3);

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { latin1FromBytes } from '../../base/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import { DecodeError, encode } from '../../wire/index.ts';
 import { keyOfEncoded } from './encoded.ts';
 
-test('extracts a key of any length', () => {
-  fc.assert(
+test('extracts a key of any length', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(), (key, modRevision) => {
       const encoded = encode(KeyValue, KeyValue.create({ key, modRevision }));
       expect(keyOfEncoded(encoded)).toBe(latin1FromBytes(key));

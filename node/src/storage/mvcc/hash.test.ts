@@ -1,5 +1,5 @@
 // transcript.test.ts compares the hashes of many more histories with those of a real etcd.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isEtcdError, SILENT_LOGGER, utf8FromText } from '../../base/index.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
@@ -98,7 +98,7 @@ test('records that are read from the file have the same hash as in memory', asyn
   const write = fc.tuple(fc.nat(30), fc.constantFrom(-1, 5, 300, 3000, 20_000));
   const history = fc.array(write, { minLength: 40, maxLength: 120 });
   await fc.assert(
-    fc.asyncProperty(history, fc.nat(), fc.nat(), async (writes, compacted, hashed) => {
+    fc.property(history, fc.nat(), fc.nat(), async (writes, compacted, hashed) => {
       const disk = new MemoryDisk();
       const written = await openStore(disk);
       const inMemory = await open();

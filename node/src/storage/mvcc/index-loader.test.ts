@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bytesFromLatin1, concatBytes } from '../../base/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
@@ -27,7 +27,7 @@ function add(loader: IndexLoader, revision: Uint8Array, value: Uint8Array): void
   loader.add(bytes, 1, 1 + revision.length, bytes.length - 1);
 }
 
-test('loading in batches gives the same index as individual puts and deletes', () => {
+test('loading in batches gives the same index as individual puts and deletes', async () => {
   const write = fc.record({
     key: fc.constantFrom('a', 'b', 'c', 'dd', 'dd\0', 'e'),
     isPut: fc.boolean(),
@@ -63,7 +63,7 @@ test('loading in batches gives the same index as individual puts and deletes', (
     expect(new Map([...loader.leases].sort())).toEqual(new Map([...leases].sort()));
     expect(loader.strayTombstones).toBe(0);
   });
-  fc.assert(run, { numRuns: 150 });
+  await fc.assert(run, { numRuns: 150 });
 });
 
 test('a batch is limited by key count and total key size', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { KeyIndex, NO_BOUND } from './key-index.ts';
 import { NO_RECORD } from './revision-pool.ts';
@@ -81,7 +81,7 @@ test('a key restored from the middle of its history continues from there', () =>
   expect([index.liveKeys, index.size]).toEqual([2, 2]);
 });
 
-test('leaves split and merge without losing order, slots or counts', () => {
+test('leaves split and merge without losing order, slots or counts', async () => {
   const write = fc.tuple(fc.nat(1500), fc.constantFrom('put', 'put', 'put', 'del'));
   const bounds = fc.tuple(fc.nat(1500), fc.nat(1500));
   const run = fc.property(
@@ -111,7 +111,7 @@ test('leaves split and merge without losing order, slots or counts', () => {
       expect([index.size, index.pool.size]).toEqual([after.length, after.length]);
     },
   );
-  fc.assert(run, { numRuns: 20 });
+  await fc.assert(run, { numRuns: 20 });
 });
 
 function check(index: KeyIndex, keys: string[], main: number, ranges: [number, number][]): void {

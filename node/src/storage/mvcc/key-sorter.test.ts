@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compareBytes } from '../../base/index.ts';
 import { KeySorter } from './key-sorter.ts';
@@ -17,14 +17,14 @@ function expected(keys: readonly Uint8Array[]): number[] {
   return keys.map((_, i) => i).sort((a, b) => compareBytes(keys[a]!, keys[b]!) || a - b);
 }
 
-test('sorts by bytes, and equal keys by number', () => {
+test('sorts by bytes, and equal keys by number', async () => {
   const sorter = new KeySorter();
   // A small alphabet that includes zero produces long common prefixes and keys that differ only in
   // trailing zeros.
   const letters = fc.constantFrom(0, 0, 1, 255);
   const key = fc.array(letters, { maxLength: 14 }).map((bytes) => Uint8Array.from(bytes));
   const lists = fc.array(key, { minLength: 0, maxLength: 300, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(lists, (keys) => {
       expect(sorted(sorter, keys)).toEqual(expected(keys));
     }),

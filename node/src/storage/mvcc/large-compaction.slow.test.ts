@@ -1,5 +1,5 @@
 // Compaction of a database that is too large to be read each time, on the real backend.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SILENT_LOGGER, utf8FromText, type Clock } from '../../base/index.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
@@ -127,7 +127,7 @@ test('leaves the same pairs as a compaction that reads everything', async () => 
   const change = fc.tuple(fc.nat(60), fc.constantFrom(0, 10, 300, 2_500));
   const round = fc.array(fc.array(change, { minLength: 1, maxLength: 4 }), { size: 'large' });
   await fc.assert(
-    fc.asyncProperty(fc.array(round, { maxLength: 4 }), async (rounds) => {
+    fc.property(fc.array(round, { maxLength: 4 }), async (rounds) => {
       const results = [];
       for (const compactionHashesUpToBytes of [0, Infinity]) {
         const options = { compactionHashesUpToBytes, compactionBatchLimit: 7 };

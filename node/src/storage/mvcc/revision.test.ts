@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compareBytes, hexFromBytes } from '../../base/index.ts';
 import { isTombstone, mainOf, revisionBytes, subOf, tombstoneBytes } from './revision.ts';
@@ -8,9 +8,9 @@ test('writes the bytes that etcd writes', () => {
   expect(hexFromBytes(tombstoneBytes(1, 0))).toBe('0000000000000001' + '5f' + '000000000000000074');
 });
 
-test('revisions round-trip, and their encodings sort in revision order', () => {
+test('revisions round-trip, and their encodings sort in revision order', async () => {
   const number = fc.oneof(fc.nat(3), fc.maxSafeNat());
-  fc.assert(
+  await fc.assert(
     fc.property(number, number, number, number, (main, sub, otherMain, otherSub) => {
       const bytes = revisionBytes(main, sub);
       expect([mainOf(bytes), subOf(bytes), isTombstone(bytes)]).toEqual([main, sub, false]);

@@ -1,5 +1,5 @@
 // Compares random histories with a model: reads, stored data, watch events and hashes.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isEtcdError, latin1FromBytes, SILENT_LOGGER, utf8FromText } from '../../base/index.ts';
 import { EventType } from '../../wire/gen/kv.ts';
@@ -207,7 +207,7 @@ function codeOf(work: () => unknown): string {
 
 async function runHistories(newReopen: () => Reopen, numRuns: number): Promise<void> {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40 }), fc.boolean(), async (steps, isHashed) => {
+    fc.property(fc.array(step, { maxLength: 40 }), fc.boolean(), async (steps, isHashed) => {
       const pair = new Pair(newReopen(), isHashed);
       await pair.open();
       for (const one of steps) {

@@ -1,5 +1,5 @@
 // Compares the sizes tracked by the index with a recount of the backend.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SILENT_LOGGER, utf8FromText } from '../../base/index.ts';
 import { keyOfEncoded } from './encoded.ts';
@@ -51,7 +51,7 @@ function recount(backend: KeyValueBackend, prefix: string) {
 
 async function runHistories(newReopen: () => Reopen, numRuns: number): Promise<void> {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 60 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 10, maxLength: 60 }), async (steps) => {
       const reopen = newReopen();
       let backend = await reopen();
       let store = await MvccStore.open(backend, OPTIONS);

@@ -1,5 +1,5 @@
 // Torn writes are repaired and corruption is rejected, for every kind of damage.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { SILENT_LOGGER } from '../../base/logger.ts';
@@ -179,7 +179,7 @@ const SHORT_TORN: Save[] = [
 
 test('after a power failure at any point, all acknowledged entries are recovered in order, and nothing invalid', async () => {
   await fc.assert(
-    fc.asyncProperty(saves, fc.integer(), fc.nat(80), async (plan, seed, crashAt) => {
+    fc.property(saves, fc.integer(), fc.nat(80), async (plan, seed, crashAt) => {
       let disk = new MemoryDisk();
       await disk.makeDirectory('member');
       await disk.syncDirectory('');

@@ -1,5 +1,5 @@
 // Compares the JSON mapping with protobufjs, on random messages of every type that a service uses.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { describe, expect, test } from 'vitest';
 import { JSON_FIELDS } from '../gen/json-fields.ts';
@@ -21,8 +21,8 @@ const typeOf = (name: string): protobuf.Type => root.lookupType(name);
 describe.each(Object.keys(JSON_FIELDS))('%s', (name) => {
   const type = typeOf(name);
 
-  test('is written as protobufjs writes it, and read back', () => {
-    fc.assert(
+  test('is written as protobufjs writes it, and read back', async () => {
+    await fc.assert(
       fc.property(arbitraryPlain(type, 3), (plain) => {
         const bytes = type.encode(type.fromObject(plain)).finish();
         const expected = type.toObject(type.decode(bytes), AS_JSON);
@@ -35,13 +35,13 @@ describe.each(Object.keys(JSON_FIELDS))('%s', (name) => {
     );
   });
 
-  test('is written the same in steps, however it is split and its fields are ordered', () => {
+  test('is written the same in steps, however it is split and its fields are ordered', async () => {
     const encoded = arbitraryPlain(type, 3).map((plain) =>
       type.encode(type.fromObject(plain)).finish(),
     );
     // Two messages in a row are one message whose fields repeat and are out of order.
     const messages = fc.array(encoded, { minLength: 1, maxLength: 2 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         messages,
         fc.integer({ min: 1, max: 40 }),

@@ -1,7 +1,7 @@
 // Generates random messages of every type for protobufjs, the reference that the codecs are tested
 // against.
 import { readFileSync, readdirSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 
 const dir = new URL('../../../proto/', import.meta.url);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { latin1FromBytes } from '../../../../node/src/base/index.ts';
 import {
@@ -265,10 +265,10 @@ test('a restored model holds the snapshot, and compacts the revisions skipped by
   expect(script.model.restoredAt(3, 3)).toMatchObject({ revision: 3, compactRevision: 0 });
 });
 
-test('a store returns each of its past states', () => {
+test('a store returns each of its past states', async () => {
   const key = fc.constantFrom('a', 'b', 'c', 'd');
   const steps = fc.array(fc.record({ key, isPut: fc.boolean() }), { maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (list) => {
       const script = new Script();
       const states: string[][] = [[], []];
