@@ -136,11 +136,6 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it is a tool of this repository',
   },
   {
-    path: 'infra/build.ts',
-    may: ['environment'],
-    because: 'it is both a module and a command',
-  },
-  {
     path: 'infra/components/workarounds/docker-cli.ts',
     may: ['environment'],
     because: 'the environment configures the docker command',
