@@ -86,7 +86,10 @@ class AzureClient implements CloudClient {
     const pages = this.container
       .listBlobsFlat({ prefix, abortSignal, ...(startFrom && { startFrom }) })
       .byPage({ maxPageSize: limit, ...(marker && { continuationToken: marker }) });
-    for await (const { segment, continuationToken } of pages) {
+    for await (const { containerName, segment, continuationToken } of pages) {
+      // Otherwise the web page of a console or proxy would look like an empty container.
+      if (!containerName)
+        throw new Error('the endpoint is not Azure Blob Storage. Check its URL and port');
       const objects = segment.blobItems
         .filter(({ name }) => !name.includes('/', prefix.length))
         .map(({ name, properties }) => ({
