@@ -37,6 +37,8 @@ const secretName = z.union(
   { error: 'must be the name of a Secret, such as registry-login' },
 );
 
+const UNQUOTED_TAG = { error: 'must be a quoted tag, such as "0.1.0"' };
+
 export const image = section({
   registry: text('a registry, such as registry.example.com')
     .refine((value) => value === '' || REGISTRY.test(value), {
@@ -63,9 +65,9 @@ export const image = section({
             error: 'must be a tag, such as 0.1.0',
           })
           .meta(patternOrEmpty(TAG)),
-        z.number().int().positive(),
+        z.number().int(UNQUOTED_TAG).positive(UNQUOTED_TAG),
       ],
-      { error: 'must be a quoted tag, such as "0.1.0"' },
+      UNQUOTED_TAG,
     )
     .default(VERSION)
     .describe('Image tag. Empty uses the version of this release.'),
