@@ -79,7 +79,9 @@ async function listed(url: string): Promise<string> {
     authorization = request.headers.authorization ?? '';
     if (url.startsWith('gs:')) return void response.end('{"kind":"storage#objects"}');
     response.setHeader('content-type', 'application/xml');
-    response.end('<EnumerationResults><Blobs /><NextMarker /></EnumerationResults>');
+    response.end(
+      '<EnumerationResults ContainerName="backups"><Blobs /><NextMarker /></EnumerationResults>',
+    );
   }, tls);
   const destination = await openDestination(`${url}?endpoint=${storage.url}`);
   return await destination

@@ -53,7 +53,8 @@ const azure: Protocol = {
         tag('Last-Modified', new Date(modifiedAtMs).toUTCString()) + tag('Content-Length', bytes);
       return tag('Blob', tag('Name', name) + tag('Properties', properties));
     });
-    return tag('EnumerationResults', tag('Blobs', blobs.join('')) + tag('NextMarker', token));
+    const content = tag('Blobs', blobs.join('')) + tag('NextMarker', token);
+    return `<EnumerationResults ContainerName="backups">${content}</EnumerationResults>`;
   },
 };
 
