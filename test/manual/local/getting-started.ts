@@ -87,7 +87,7 @@ export const backupNames: Scenario = {
     // As version 0.5 named it in such a shell.
     const former = '--cluster-name=binnacle';
     await backUp(withEnv, former);
-    await reader.type(`(${withEnv}; ${plan('--yes=binnacle')})`);
+    await reader.type(`(${withEnv}; ${plan('--yes=shop')})`);
     await backUp('true');
     const newest = await backUp(`${withEnv}; mkdir other; cd other; ln -s ../backups`);
     const misnamed = await backUp('true', former);
