@@ -1,5 +1,5 @@
 // Skips a build step whose files have not changed. This file is JavaScript, because
-// infra/launcher.mjs runs it on any Node.js.
+// infra/launcher.mjs runs it without a build step.
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

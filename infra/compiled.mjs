@@ -1,5 +1,5 @@
 // Loads a Pulumi program, after compiling it if the sources have changed. This file is JavaScript,
-// so that it runs on any Node.js and without an install script.
+// so that it runs without a build step or an install script.
 import { execFileSync } from 'node:child_process';
 import module from 'node:module';
 import { fileURLToPath, pathToFileURL, URL } from 'node:url';
