@@ -117,7 +117,7 @@ export interface ImageArgs {
    * Default: binnacle.
    */
   repository?: Input<string>;
-  /** Image tag. Empty uses the version of this release. Default: 0.10.0. */
+  /** Image tag. Empty uses the version of this release. Default: 0.11.0. */
   tag?: Input<string>;
   /** Image digest. Takes precedence over the tag. */
   digest?: Input<string>;
