@@ -5,7 +5,7 @@ import { NAMESPACE, needsHelm, template } from './testing/helm.ts';
 import { upgradeOf } from './testing/live-cluster.ts';
 
 const name = 'db';
-const OR_STOP = /from 0\.8\.0: .* Upgrade to 0\.9\.0 first.* Or stop all members/;
+const OR_STOP = /from 0\.9\.0: .* Upgrade to 0\.10\.0 first.* Or stop all members/;
 
 interface Case {
   readonly label: string;
@@ -17,14 +17,18 @@ interface Case {
 }
 
 const CASES: Record<string, Case> = {
-  'running members of 0.9.0': { label: '0.9.0', tags: ['0.9.0'] },
-  'running members of 0.10.0': { label: '0.10.0', tags: ['0.10.0', '0.1.5'] },
-  'running members of 0.8.0': { label: '0.8.0', tags: ['custom'], error: OR_STOP },
-  'old members without pods': { label: '0.8.0', stopped: true, error: OR_STOP },
-  'an unfinished rollout': { label: '0.9.0', tags: ['0.8.0-1a@sha256:2', '0.9.0'], error: OR_STOP },
-  'a last old pod': { label: '0.8.0', replicas: 0, tags: ['x'], stopped: true, error: OR_STOP },
-  'a stopped cluster that stays stopped': { label: '0.8.0', replicas: 0, stopped: true },
-  'a stopped cluster that would start': { label: '0.8.0', replicas: 0, error: OR_STOP },
+  'running members of 0.10.0': { label: '0.10.0', tags: ['0.10.0'] },
+  'running members of 0.11.0': { label: '0.11.0', tags: ['0.11.0', '0.1.5'] },
+  'running members of 0.9.0': { label: '0.9.0', tags: ['custom'], error: OR_STOP },
+  'old members without pods': { label: '0.9.0', stopped: true, error: OR_STOP },
+  'an unfinished rollout': {
+    label: '0.10.0',
+    tags: ['0.9.0-1a@sha256:2', '0.10.0'],
+    error: OR_STOP,
+  },
+  'a last old pod': { label: '0.9.0', replicas: 0, tags: ['x'], stopped: true, error: OR_STOP },
+  'a stopped cluster that stays stopped': { label: '0.9.0', replicas: 0, stopped: true },
+  'a stopped cluster that would start': { label: '0.9.0', replicas: 0, error: OR_STOP },
   'old members without volumes': { label: '0.1.0', ephemeral: true, error: /members run it\.$/ },
 };
 

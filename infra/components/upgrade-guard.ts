@@ -1,4 +1,4 @@
-// Rejects a rolling update from a release before 0.9.0, as the chart's _upgrade.tpl does.
+// Rejects a rolling update from a release before 0.10.0, as the chart's _upgrade.tpl does.
 import * as pulumi from '@pulumi/pulumi';
 import { messageOf } from '../../node/src/base/index.ts';
 import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
@@ -8,7 +8,7 @@ import { withKubectl } from './workarounds/connection.ts';
 import { knownValue } from './workarounds/known-value.ts';
 import { stopDeployment } from './workarounds/stop.ts';
 
-const UNSUPPORTED = /^0\.[1-8]\.0\b/;
+const UNSUPPORTED = /^0\.[1-9]\.0\b/;
 
 /** A StatefulSet or a pod. */
 export interface LiveObject {
@@ -44,7 +44,7 @@ export async function supportedUpgrade(
     // kubectl is optional, so its failure must not block every update.
     (error: unknown) =>
       void pulumi.log.warn(
-        `Cannot check that existing members of ${name} run 0.9.0 or later, which a rolling upgrade requires: ${messageOf(error)}`,
+        `Cannot check that existing members of ${name} run 0.10.0 or later, which a rolling upgrade requires: ${messageOf(error)}`,
       ),
   );
   const problem = upgradeProblem(live ?? [], { name, namespace, stopped });
@@ -80,7 +80,7 @@ export function upgradeProblem(
   const isRunning = tags.length > 0 || (set.spec.replicas ?? 0) > 0;
   // If the same update started the members, the partition would give them the old pod template.
   if (version === undefined || (!isRunning && stopped)) return undefined;
-  const problem = `Cannot upgrade cluster ${name} from ${version}: a rolling upgrade requires 0.9.0 or later. Upgrade to 0.9.0 first, and wait until all members run it.`;
+  const problem = `Cannot upgrade cluster ${name} from ${version}: a rolling upgrade requires 0.10.0 or later. Upgrade to 0.10.0 first, and wait until all members run it.`;
   // Members without volumes lose their data when they stop.
   return (set.spec.volumeClaimTemplates ?? []).length === 0
     ? problem

@@ -3,24 +3,7 @@
 import { readFileSync } from 'node:fs';
 
 const KNOWN_BREAKS = {
-  '0.10.0': [
-    // A restore of keys whose lease has expired requires a choice.
-    /^default of --expired-leases of .*: was 'regrant'/,
-    // A CA rotation waits for clients.
-    /^removed: \S+\.tls\.(oldCaIdleMinutes: default 0|rotateInBackground: default false)$/,
-    // Members trust only the intermediate CA of a cert-manager issuer.
-    /^removed: \S+\.tls\.pinIssuer: default false$/,
-    // Only charts before 0.6 passed the first flag, and the second had no effect.
-    /^removed: --watch-clients of .*reconcile$/,
-    /^removed: --client-threads of /,
-    // The manual never showed them.
-    /^removed: client: (Session\.places|Transaction\.(run|readKeys|writtenKeys))\b/,
-    // Members no longer replace pods, and the reconciler tries a template in a pod of its own.
-    /Role binnacle(-role)?: pods no longer look for deployments binnacle-rollout$/,
-    /^new permission: (watch apps\/deployments binnacle-rollout|\w+ pods binnacle-trial)$/,
-    // Reconciler replaces it.
-    /^removed: \S+ CertificateAuthority(Args)?\b/,
-  ],
+  '0.11.0': [],
 };
 
 /** Whether `problem` is accepted against the release in the directory `checkout`. */

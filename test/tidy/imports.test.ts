@@ -49,7 +49,7 @@ const MODULES: Record<string, readonly string[]> = {
     'policy',
     'integrity',
   ],
-  pod: [...SERVER, 'server', 'kubernetes', 'reconcile'],
+  pod: [...SERVER, 'server', 'kubernetes'],
   client: ['base', 'wire', 'platform'],
   'cluster-access': ['base', 'platform', 'server-flags', 'client', 'kubernetes'],
   testing: ['base', 'api', 'rpc', 'platform', 'server', 'client'],

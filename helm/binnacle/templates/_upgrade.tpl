@@ -1,9 +1,9 @@
 {{- /*
-Rejects a rolling update from a release before 0.9.0, as infra/components/upgrade-guard.ts does.
+Rejects a rolling update from a release before 0.10.0, as infra/components/upgrade-guard.ts does.
 Pods are read by name, because the user who deploys may be unable to list them.
 */}}
 {{- define "binnacle.checkUpgrade" -}}
-{{- $unsupported := "^0[.][1-8][.]0\\b" }}
+{{- $unsupported := "^0[.][1-9][.]0\\b" }}
 {{- $name := include "binnacle.fullname" . }}
 {{- with $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $version := dig "metadata" "labels" "app.kubernetes.io/version" "" $set | regexFind $unsupported }}
@@ -23,7 +23,7 @@ Pods are read by name, because the user who deploys may be unable to list them.
       " Or stop all members for the upgrade: run `kubectl scale statefulset/%s -n %s --replicas=0`, wait until their pods are gone, upgrade with stopped: true, and then set stopped: false."
       $name $.Release.Namespace }}
 {{- fail (printf
-      "Cannot upgrade cluster %s from %s: a rolling upgrade requires 0.9.0 or later. Upgrade to 0.9.0 first, and wait until all members run it.%s"
+      "Cannot upgrade cluster %s from %s: a rolling upgrade requires 0.10.0 or later. Upgrade to 0.10.0 first, and wait until all members run it.%s"
       $name $version (dig "spec" "volumeClaimTemplates" list $set | empty | ternary "" $orStop)) }}
 {{- end }}
 {{- end }}

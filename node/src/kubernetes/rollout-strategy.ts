@@ -3,7 +3,7 @@
 import type { KubernetesApi, ObjectName } from './api.ts';
 import { releaseFieldOwnership } from './field-owners.ts';
 import { STATEFUL_SETS } from './resources.ts';
-import { HELD_PARTITION, TRIAL_RESOURCES } from './rollout-fields.ts';
+import { HELD_PARTITION } from './rollout-fields.ts';
 import type { StatefulSet } from './types.ts';
 
 /**
@@ -19,10 +19,6 @@ const STEP = 'binnacle.dev/rollout-step';
 /** Version 0.9.0 stores this in `USER_PARTITION` while volumes move. */
 const NOT_A_PARTITION = 1_001;
 
-/** Whether the manifest is that of 0.9.0, whose reconciler leaves rollouts to the leader. */
-export const isRolledByMembers = ({ metadata }: StatefulSet): boolean =>
-  metadata.annotations?.[TRIAL_RESOURCES] === undefined;
-
 /**
  * `manual` means that the user replaces pods. `other` must be reset: it is a partition that the
  * user has set, or a step that a deployment or a newer template has overtaken.
@@ -33,7 +29,7 @@ export function strategyOf(set: StatefulSet): Strategy | 'manual' | 'other' {
   if (set.spec?.updateStrategy?.type !== 'OnDelete')
     return partitionOf(set) >= HELD_PARTITION && step === undefined ? 'hold' : 'other';
   if (step !== undefined) return step === set.status?.updateRevision ? 'open' : 'other';
-  return isRolledByMembers(set) && USER_PARTITION in annotations ? 'other' : 'manual';
+  return 'manual';
 }
 
 function partitionOf({ spec }: StatefulSet): number {
@@ -61,8 +57,7 @@ export async function setStrategy(
   const isOpen = strategy === 'open';
   const kept = userPartition(set);
   const annotations = {
-    // After a rollback, a leader of 0.9.0 continues an open step only if it has this annotation.
-    [USER_PARTITION]: kept > 0 || (isOpen && isRolledByMembers(set)) ? `${kept}` : null,
+    [USER_PARTITION]: kept > 0 ? `${kept}` : null,
     [STEP]: isOpen ? set.status?.updateRevision : null,
   };
   const updateStrategy = isOpen

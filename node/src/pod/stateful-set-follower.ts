@@ -1,17 +1,9 @@
 // Polls the StatefulSet for the settings that a member applies without a restart.
 import { pause, type Logger, type World } from '../base/index.ts';
-import {
-  PROMOTE,
-  STATEFUL_SETS,
-  gateOf,
-  isRolledByMembers,
-  type KubernetesApi,
-} from '../kubernetes/index.ts';
-import type { RolloutTask } from '../reconcile/rollout/index.ts';
+import { PROMOTE, STATEFUL_SETS, type KubernetesApi } from '../kubernetes/index.ts';
 import type { Member } from '../server/index.ts';
 import { LeaderZone } from './leader-zone.ts';
 import type { Pods } from './pods.ts';
-import type { StatusReporter } from './status-reporter.ts';
 
 const TICK_MS = 1_000;
 const LEADER_INTERVAL_MS = 2_000;
@@ -22,9 +14,8 @@ export interface FollowerDeps {
   readonly logger: Logger;
   readonly api: KubernetesApi;
   readonly pods: Pods;
-  readonly reporter: Pick<StatusReporter, 'info'>;
   /** Undefined while this pod waits to start. */
-  readonly member: () => Pick<Member, 'leader' | 'isLeader' | 'preferredLeader'> | undefined;
+  readonly member: () => Pick<Member, 'isLeader' | 'preferredLeader'> | undefined;
   /** Called after each read. */
   readonly onRead?: () => void;
 }
@@ -35,7 +26,6 @@ export class StatefulSetFollower {
   isPromoteSet = false;
   private readonly deps: FollowerDeps;
   private readonly leaderZone: LeaderZone;
-  private rollback: RolloutTask | undefined;
   private checkedMs = -Infinity;
 
   constructor(deps: FollowerDeps) {
@@ -70,24 +60,5 @@ export class StatefulSetFollower {
     this.isPromoteSet = set.metadata.annotations?.[PROMOTE] !== undefined;
     this.deps.onRead?.();
     if (member) member.preferredLeader.isInLeaderZone = await this.leaderZone.isListedIn(set);
-    const hasOtherLeader = member !== undefined && !member.isLeader && member.leader !== 0n;
-    if (!isRolledByMembers(set) || hasOtherLeader || gateOf(set) === undefined) return;
-    const { reason } = await (this.rollback ??= await this.loadRollback()).step({ kit: place });
-    if (reason === 'Progressing') this.checkedMs = -Infinity;
-  }
-
-  /**
-   * A rollback to 0.9.0 installs a reconciler that replaces no running pod, and a Role that lets
-   * members do so. The leader, or any member while there is none, then runs the reconciler's task.
-   */
-  private async loadRollback(): Promise<RolloutTask> {
-    const { api, world, reporter } = this.deps;
-    const { RolloutTask, queryPodOverHttp } = await import('../reconcile/rollout/index.ts');
-    return new RolloutTask({
-      api,
-      queryPod: queryPodOverHttp,
-      now: () => new Date(api.serverMs ?? world.clock.wallMs()),
-      emitEvent: ({ reason, message }) => reporter.info(reason, message),
-    });
   }
 }

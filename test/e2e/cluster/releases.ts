@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { repositoryDirectory } from '../../support/paths.ts';
 
 export const RELEASES = {
-  '0.9.0': 'b1b43efc',
+  '0.10.0': '9a22de25',
   /** Too old for a rolling upgrade. */
-  '0.7.0': 'bb80ea42',
+  '0.9.0': 'b1b43efc',
 };
-export const LAST_RELEASE = '0.9.0';
+export const LAST_RELEASE = '0.10.0';
 
 export type Version = keyof typeof RELEASES | 'current';
 

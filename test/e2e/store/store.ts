@@ -79,8 +79,8 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
     if (this.#version === undefined) await this.useVersion('current');
     this.config = merged(this.config, change);
     const version = this.#version!;
-    // Earlier releases need these settings to keep the bystanders connected.
-    const tls = version === 'current' ? {} : { oldCaIdleMinutes: 60, rotateInBackground: true };
+    // 0.9.0 needs these settings to keep the bystanders connected.
+    const tls = version === '0.9.0' ? { oldCaIdleMinutes: 60, rotateInBackground: true } : {};
     await this.installer.configure(merged({ tls }, this.config), version);
   }
 

@@ -14,7 +14,7 @@ import {
   scratchDirectory,
 } from '../../support/paths.ts';
 import { dump, fill } from './content.ts';
-import { COMMITS, pack, ROOT, SINCE, type Expected } from './fixture.ts';
+import { COMMITS, pack, ROOT, SINCE, siteOf, type Expected } from './fixture.ts';
 
 const WAIT_MS = 180_000;
 const KEY = '--encryption-key-file=key';
@@ -161,6 +161,41 @@ async function storeJoin(): Promise<string[]> {
   return members.map(({ id }) => String(id)).sort();
 }
 
+/** `east`, which has stepped down, and `west`, its standby, which has not been promoted. */
+async function storeSites(): Promise<string[]> {
+  const destination = { kind: 'directory', path: '../archive-east' };
+  const configure = (name: 'east' | 'west', settings: object) => {
+    const { local } = siteOf(format, name);
+    const config = { name, members: 1, tls: { mode: 'plain' }, local, ...settings };
+    fs.mkdirSync(name, { recursive: true });
+    fs.writeFileSync(`${name}/cluster.yaml`, JSON.stringify(config));
+  };
+  const backup = { continuous: true, destination };
+  configure('east', { backup });
+  configure('west', { standby: { from: { destination, cluster: 'east' } } });
+  using stack = new DisposableStack();
+  stack.defer(() => {
+    for (const path of fs.globSync('{east,west}/.binnacle/logs'))
+      fs.rmSync(path, { recursive: true });
+  });
+  for (const name of ['east', 'west']) {
+    stack.defer(() => released(['stop'], name));
+    released(['up', '--detach'], name);
+  }
+  const { endpoint } = siteOf(format, 'east');
+  using client = new Client({ endpoints: [endpoint], timeoutMs: WAIT_MS });
+  const { id } = await client.leases.grant(1_000_000_000);
+  await client.put('moved', 'with its lease', { lease: id });
+  const lines = await dump(client, endpoint);
+  configure('east', { backup, standby: { stepDownFor: 'west' } });
+  const isReady = async () => {
+    const response = await fetch(`${siteOf(format, 'west').endpoint}/binnacle/states`);
+    return (await response.text()).includes('"steppedDownFor":"west"');
+  };
+  await eventually('the standby to apply the step-down', isReady, WAIT_MS);
+  return lines;
+}
+
 /** `pods`: the files of a kubeadm node. */
 function storeStaticPods(): void {
   const destination = { kind: 'directory', path: '/mnt/backups' };
@@ -175,6 +210,7 @@ if (format >= SINCE.staticPods) storeStaticPods();
 // It is slow to open, so only one fixture has it.
 if (format === SINCE.checkpoint) expected.checkpointed = await storeCheckpoint();
 if (format >= SINCE.joined) expected.joined = await storeJoin();
+if (format >= SINCE.standby) expected.steppedDown = await storeSites();
 fs.writeFileSync('expected.json', JSON.stringify(expected, undefined, 2));
 await pack(format, directory);
 removeScratchDirectories();

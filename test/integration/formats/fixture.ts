@@ -25,9 +25,17 @@ export const SINCE = {
   staticPods: 4,
   compression: 9,
   joined: 10,
+  standby: 11,
 };
 
 export const ROOT = { user: 'root', password: 'secret' };
+
+/** The address of a local cluster is immutable, so each has its own. */
+export function siteOf(format: number, name: 'east' | 'west') {
+  const clientPort = name === 'east' ? 12479 : 12579;
+  const local = { host: `127.0.61.${format}`, clientPort, peerPort: clientPort + 1 };
+  return { local, endpoint: `http://${local.host}:${clientPort}` };
+}
 
 /** What the release returned, which the fixture has in `expected.json`. */
 export interface Expected {
@@ -45,6 +53,8 @@ export interface Expected {
   checkpointed?: string[];
   /** The IDs of the members that `joining` was about to join. */
   joined?: string[];
+  /** The dump of `east` before it stepped down for `west`. */
+  steppedDown?: string[];
 }
 
 const pathOf = (format: number): string =>

@@ -8,12 +8,13 @@ import { Client, optionsFromDirectory } from '../../../node/src/client/index.ts'
 import { RealDisk } from '../../../node/src/platform/index.ts';
 import { freePortRange } from '../../../node/src/platform/testing/ports.ts';
 import { variants } from '../../../node/src/platform/testing/variants.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { dataPaths } from '../../../node/src/server-flags/index.ts';
 import { interruptedJoin } from '../../../node/src/server/data-dir/joined-file.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { dump, restorable } from './content.ts';
-import { COMMITS, ROOT, SINCE, unpack, type Expected } from './fixture.ts';
+import { COMMITS, ROOT, SINCE, siteOf, unpack, type Expected } from './fixture.ts';
 
 const KEY = '--encryption-key-file=key';
 
@@ -120,6 +121,24 @@ async function followsArchive(): Promise<void> {
   expect(restorable(lines)).toEqual(restorable(expected.archived!));
 }
 
+async function completesMove(format: number): Promise<void> {
+  const file = path('west/cluster.yaml');
+  const config = parse(fs.readFileSync(file, 'utf8'));
+  config.standby.promote = 'planned';
+  fs.writeFileSync(file, JSON.stringify(config));
+  await using stack = new AsyncDisposableStack();
+  for (const name of ['east', 'west']) {
+    stack.defer(async () => void (await succeed(['stop'], path(name))));
+    await succeed(['up', '--detach'], path(name));
+  }
+  const status = () => succeed(['status'], path('east'));
+  await expect.poll(status, { timeout: 60_000 }).toContain('stepped down');
+  const { endpoint } = siteOf(format, 'west');
+  using promoted = new Client({ endpoints: [endpoint], timeoutMs: 60_000 });
+  const lines = await eventually('the promotion', () => dump(promoted, endpoint), 60_000);
+  expect(restorable(lines)).toEqual(restorable(expected.steppedDown!));
+}
+
 /** An upgrade can change only the image of an installed manifest. */
 async function acceptsStaticPod(): Promise<void> {
   const pod = parse(fs.readFileSync(path('pods/binnacle-backup.yaml'), 'utf8'));
@@ -155,6 +174,9 @@ describe.each(COMMITS.map((_, index) => index + 1))('format version %i', (format
 
   if (format >= SINCE.archive && variants(COMMITS.toReversed()).includes(COMMITS[format - 1]!))
     test('a standby follows the archive', followsArchive);
+
+  if (format >= SINCE.standby)
+    test('a standby takes over from a primary that has stepped down', () => completesMove(format));
 
   if (format >= SINCE.staticPods) test('the flags of the static pod work', acceptsStaticPod);
 

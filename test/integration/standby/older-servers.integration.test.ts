@@ -1,7 +1,6 @@
 // Servers that do not know the step-down would serve clients again, for example after a rollback.
 import { expect, test } from 'vitest';
 import { freePortRange } from '../../../node/src/platform/testing/ports.ts';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { OTHER_SERVERS } from '../../support/other-servers.ts';
 import { startCluster } from '../../support/cluster.ts';
@@ -10,11 +9,11 @@ import { createSites, move, startSites } from '../../support/sites.ts';
 
 const TIMEOUT_MS = 600_000;
 
-test.for(variants(['the last release', 'etcd 3.7'] as const))(
-  '%s rejects the data of a cluster that has stepped down, and opens that of its successor',
+test(
+  'etcd rejects the data of a cluster that has stepped down, and opens that of its successor',
   { timeout: TIMEOUT_MS },
-  async (name, { skip }) => {
-    const binary = (await OTHER_SERVERS[name]()) ?? skip(`${name} is not available`);
+  async ({ skip }) => {
+    const binary = (await OTHER_SERVERS['etcd 3.7']()) ?? skip('etcd 3.7 is not available');
     await using sites = await createSites({ members: 1, mode: 'plain' });
     const { east, west } = sites;
     await startSites(sites);

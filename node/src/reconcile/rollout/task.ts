@@ -6,7 +6,6 @@ import {
   isGateClosed,
   isOutdated,
   isReady,
-  isRolledByMembers,
   isRolledOut,
   releaseFieldOwnership,
   setGate,
@@ -33,7 +32,7 @@ import { observeCluster, type Observed } from '../volumes/observe.ts';
 import { isTerminating, type Wait } from '../volumes/steps.ts';
 import { unhealthyAmong } from './evidence.ts';
 import { outdatedSlots, planRollout, type Replace } from './plan.ts';
-import { PASSED, type TrialResult } from './trial-pod.ts';
+import { type TrialResult } from './trial-pod.ts';
 import { runTrial } from './trial.ts';
 
 /** The controller recreates a pod sooner than this, unless it is rejected. */
@@ -66,8 +65,7 @@ export class RolloutTask implements Task {
       return progressing('waiting for the StatefulSet controller');
     const missingMs = this.missingMs(state);
     const isStarved = missingMs > MISSING_POD_MS;
-    // The Roles of 0.9.0 allow no trial pod, and its image has no check.
-    const trial = isRolledByMembers(set) ? PASSED : await runTrial(this.deps, state, isStarved);
+    const trial = await runTrial(this.deps, state, isStarved);
     const step = planRollout({ ...state, ...trial, missingMs, nowMs: now().getTime() });
     if (step.kind === 'set-strategy') {
       await setStrategy(api, kit, set, step.strategy);
@@ -109,7 +107,7 @@ export class RolloutTask implements Task {
       message,
     });
     const others = members.flatMap((one) => (one === slot ? [] : (one.pod ?? [])));
-    if (isServing && !isRolledByMembers(set)) await assertUnchanged(api, others, now());
+    if (isServing) await assertUnchanged(api, others, now());
     const { resourceVersion = '' } = slot.pod?.metadata ?? {};
     await api.delete(PODS, { namespace: kit.namespace, name: slot.name }, { resourceVersion });
     this.held.reset();
