@@ -1,5 +1,5 @@
-# A user's `npm audit` cannot see the libraries that Binnacle bundles, so this workflow audits them.
-# It is not part of .ci/run, because a new advisory must not fail an unrelated change.
+# A user's `npm audit` cannot see the libraries that Binnacle bundles, or its Node.js, so this workflow
+# audits them. It is not part of .ci/run, because a new advisory must not fail an unrelated change.
 name: Audit
 
 on:
@@ -23,3 +23,5 @@ jobs:
           node-version: 26
       # Everything that is bundled is a dependency of this workspace.
       - run: npm audit --package-lock-only --workspace node
+      - if: ${{ !cancelled() }}
+        run: node images/audit-node.ts

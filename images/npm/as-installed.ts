@@ -17,7 +17,8 @@ import { writeServer } from './server-files.ts';
  */
 async function install(directory: string): Promise<string> {
   await writeServer(join(directory, 'dist/server'));
-  cpSync(join(PROJECT, 'node/bin'), join(directory, 'node/bin'), { recursive: true });
+  for (const path of ['node/bin', 'node/package.json'])
+    cpSync(join(PROJECT, path), join(directory, path), { recursive: true });
   symlinkSync(join(PROJECT, 'node_modules'), join(directory, 'node_modules'));
   return join(directory, 'node/bin/binnacle');
 }

@@ -1,14 +1,13 @@
 // Pins the Node.js binary that an installed package downloads to the lock file's version and
 // checksum.
 import { writeFileSync } from 'node:fs';
-import { lockedNode, lockedPackages } from '../node-binary.ts';
+import { allLockedNodes } from '../node-binary.ts';
 import { NODE_PACKAGES } from './paths.ts';
 
 /** One line for each platform: name, version and integrity. */
 export function writeNodePackages(): void {
-  const lines = Object.keys(lockedPackages()['node']!.optionalDependencies!).map((name) => {
-    const { version, integrity } = lockedNode(name);
-    return `${name} ${version} ${integrity}\n`;
-  });
+  const lines = allLockedNodes().map(
+    ({ name, version, integrity }) => `${name} ${version} ${integrity}\n`,
+  );
   writeFileSync(NODE_PACKAGES, lines.join(''));
 }

@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /**
  * @typedef {'dependencies' | 'devDependencies' | 'optionalDependencies'} Group
- * @typedef {{ version?: string, dev?: boolean, optional?: boolean }} Facts
+ * @typedef {{ version?: string, dev?: boolean, optional?: boolean, os?: string, cpu?: string }} Facts
  * @typedef {Record<string, Facts & Partial<Record<Group, object>>>} Packages
  */
 
@@ -51,16 +51,26 @@ function packagesOf(file) {
   }
 }
 
-/** Other versions than the locked ones usually work, so they do not count as missing. */
+/** Other versions of libraries usually work, so they do not count as missing. */
 function isMissing(installed = packagesOf(INSTALLED)) {
   const required = [
     ...pathsOf(locked['node']?.dependencies),
     ...pathsOf(needsDev ? locked['']?.devDependencies : {}),
     ...Object.keys(installed).filter(isUsed),
   ];
-  const runtimes = pathsOf(locked['node']?.optionalDependencies);
-  const hasRuntime = Boolean(process.env['BINNACLE_NODE']) || runtimes.some(isPresent);
-  return !hasRuntime || required.some((path) => !(path in installed && isPresent(path)));
+  return (
+    lacksRuntime(installed) || required.some((path) => !(path in installed && isPresent(path)))
+  );
+}
+
+/** Another version of Node.js may lack a security release. @param {Packages} installed */
+function lacksRuntime(installed) {
+  if ((process.env['BINNACLE_NODE'] || 'pinned') !== 'pinned') return false;
+  return pathsOf(locked['node']?.optionalDependencies).some((path) => {
+    const { version, os = process.platform, cpu = process.arch } = locked[path] ?? {};
+    const isCurrent = isPresent(path) && installed[path]?.version === version;
+    return os === process.platform && cpu === process.arch && !isCurrent;
+  });
 }
 
 /** @param {string} path */

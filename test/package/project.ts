@@ -50,6 +50,8 @@ export class Project {
       'env',
       ...ofNpmRun(),
       'NPM_CONFIG_UPDATE_NOTIFIER=false',
+      // Otherwise this machine's Node could be new enough, and nothing would be downloaded.
+      'BINNACLE_NODE=pinned',
       // A new user has no settings yet, whatever this machine's root has.
       'NPM_CONFIG_USERCONFIG=/dev/null',
       `PATH=${bin === undefined ? path : `${bin}:${path}`}`,

@@ -22,6 +22,7 @@ export const ENTRIES = new Map([
   ['test/simulation/mutants/run.ts', 'npm run sim:mutants'],
   ['test/simulation/mutants/child.ts', 'test/simulation/mutants/run.ts, by URL'],
   ['test/simulation/mutants/preload.ts', 'test/simulation/mutants/test-file.ts, by URL'],
+  ['images/audit-node.ts', '.github/workflows/audit.yaml'],
   ['images/build.ts', 'npm run image'],
   ['images/release/run.ts', 'npm run release'],
   ['images/binnacle/entry.ts', 'images/bundle.ts, by path'],

@@ -27,9 +27,9 @@ function write(path: string, content: string | object): void {
   fs.writeFileSync(at(path), data, { mode: 0o755 });
 }
 
-function checkOut(dependencies: Record<string, string>): void {
+function checkOut(dependencies: Record<string, string>, runtime = '1.0.0'): void {
   const root = { workspaces: ['node'], devDependencies: { vitest: '1.0.0' } };
-  const node = { name: 'server', dependencies, optionalDependencies: { runtime: '1.0.0' } };
+  const node = { name: 'server', dependencies, optionalDependencies: { runtime } };
   const packages: Record<string, object> = {
     '': root,
     node,
@@ -127,4 +127,11 @@ test('after a pull, another version is only reported, and a new dependency is in
   checkOut({ library: '2.0.0', added: '1.0.0' });
   expect(await npm('start')).toBe(`${INSTALLING}library 2.0.0\n`);
   expect(fs.existsSync(at('node_modules/vitest'))).toBe(false);
+});
+
+test('after a pull, another version of Node.js is installed', async () => {
+  await npm('ci', '--omit=dev');
+  checkOut({ library: '1.0.0' }, '2.0.0');
+  expect(await npm('start')).toBe(`${INSTALLING}library 1.0.0\n`);
+  expect(fs.readFileSync(at('node_modules/runtime/run'), 'utf8')).toContain('2.0.0');
 });
