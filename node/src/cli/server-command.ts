@@ -27,13 +27,14 @@ import {
   claimRestoredData,
   finishRestore,
   type FlagSource,
+  type Member,
   type OnFormerFlag,
   type ServerConfig,
-  type StartExtras,
   startMember,
   unknownVariables,
 } from '../server/index.ts';
 import { BackendCorruptError } from '../storage/index.ts';
+import { applyRootPassword, rootPasswordIn } from './root-password.ts';
 import { serverHelp } from './server-help.ts';
 import { versionText } from './version.ts';
 
@@ -47,15 +48,18 @@ const ON_AS_ETCD = ['keep-cluster-version', 'data-check', 'auto-defragment'];
 /** A member that meets the same damage again this soon exits, so that its supervisor backs off. */
 const RESTART_LOOP_SECONDS = 60;
 
-/** What an image's own entry point adds to the start. */
-export interface ServerHooks {
-  /** Replaces the process's variables as a source of flags. */
-  readonly environment?: FlagSource['environment'];
-  readonly beforeServing?: StartExtras['beforeServing'];
+interface Settings {
+  readonly config: ServerConfig;
+  readonly isCheck: boolean;
+  /** '' if there is none. */
+  readonly rootPassword: string;
 }
 
-export async function runServer(argv: readonly string[], hooks: ServerHooks = {}): Promise<void> {
-  const { environment = process.env } = hooks;
+/** @param environment an image's own entry point passes other variables than the process's */
+export async function runServer(
+  argv: readonly string[],
+  environment: FlagSource['environment'] = process.env,
+): Promise<void> {
   const ignored: string[] = [];
   const replaced: string[] = [];
   let emptyFile: string | undefined;
@@ -95,7 +99,7 @@ export async function runServer(argv: readonly string[], hooks: ServerHooks = {}
   feedWatchdog();
   const lifecycle = new ProcessLifecycle(config, logger);
   try {
-    lifecycle.running = await startIn(config, logger, lifecycle, hooks);
+    lifecycle.running = await startIn(config, logger, lifecycle, read.rootPassword);
   } catch (error) {
     lifecycle.failToStart(error);
   }
@@ -144,14 +148,10 @@ async function startIn(
   config: ServerConfig,
   logger: RootLogger,
   lifecycle: ProcessLifecycle,
-  { beforeServing }: ServerHooks,
+  rootPassword: string,
 ): Promise<{ stop(): Promise<void> }> {
   const onFatal = (error: unknown): void => lifecycle.fail(error);
   if (config.kubernetes !== undefined) {
-    if (beforeServing !== undefined)
-      throw new ConfigError(
-        "this image cannot run the pods of Binnacle's chart; use the Binnacle image",
-      );
     const member = new PodMember(config, logger, onFatal, process.env, async (deps) =>
       (await import('../recovery/standby/in-pod.ts')).standbyRoles(deps),
     );
@@ -169,11 +169,15 @@ async function startIn(
   // Loaded on demand, because the gRPC client costs memory and only token discovery needs it.
   const discover: Discover = async (...asked) =>
     (await import('./token-discovery.ts')).joinByToken(...asked);
+  const beforeServing = async (member: Member): Promise<boolean> => {
+    if (rootPassword !== '') await applyRootPassword(member, rootPassword);
+    return true;
+  };
   return startMember(config, logger, end, { discover, beforeServing });
 }
 
 /** Returns undefined after printing the help or the version. */
-function readConfig(source: FlagSource): { config: ServerConfig; isCheck: boolean } | undefined {
+function readConfig(source: FlagSource): Settings | undefined {
   try {
     const values = collectFlags(source);
     const isCheck = values.get('check-config') === 'true';
@@ -190,7 +194,14 @@ function readConfig(source: FlagSource): { config: ServerConfig; isCheck: boolea
     const defaults = (startedAs() === 'etcd' ? ON_AS_ETCD : []).map(
       (flag) => [flag, 'true'] as const,
     );
-    return { config: buildConfig(new Map([...defaults, ...values])), isCheck };
+    const config = buildConfig(new Map([...defaults, ...values]));
+    const rootPassword = rootPasswordIn(source.environment);
+    // The jobs and the reconciler would be locked out.
+    if (rootPassword !== '' && config.kubernetes !== undefined)
+      throw new ConfigError(
+        "ETCD_ROOT_PASSWORD does not apply to the pods of Binnacle's chart. Remove it, and declare `clients` to require authentication",
+      );
+    return { config, isCheck, rootPassword };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     process.stderr.write(`binnacle: ${printableLines(error.message)}\n`);

@@ -34,6 +34,7 @@ export const OWN_FLAGS: ReadonlySet<string> = new Set([
   'audit-log-maxbackup',
   'audit-policy-file',
   'tls-dir',
+  'client-state-dir',
   'cert-file',
   'key-file',
   'trusted-ca-file',

@@ -22,6 +22,8 @@ export interface ClientState {
   readonly applied: string;
   /** Increases when `applied` changes. The store records it too, so members notice older data. */
   readonly serial: number;
+  /** The common name of the tools' certificate, if known. */
+  readonly admin?: string;
   /** By client: the user that was created for it. Only these get credentials. */
   readonly users: Readonly<Record<string, string>>;
   readonly report?: ClientReport;
@@ -40,6 +42,13 @@ export const NO_CLIENT_STATE: ClientState = {
   users: {},
 };
 
+/** A store without users is older than this state, so members that start with it admit only the tools. */
+export const awaitingFirstPass = (state: ClientState, admin: string): ClientState => ({
+  ...state,
+  serial: Math.max(state.serial, 1),
+  admin,
+});
+
 export function mergeLedgers(...copies: Iterable<readonly [string, number]>[]): Ledger {
   const merged = new Map<string, number>();
   for (const [user, generation] of copies.flatMap((copy) => [...copy]))
@@ -57,7 +66,7 @@ interface StoredState extends Omit<ClientState, 'ledger'> {
 /** An unreadable copy is treated as missing. */
 export function parseClientState(text: string | undefined): ClientState {
   try {
-    const { ledger, credentials, applied, serial, users, report } = JSON.parse(
+    const { ledger, credentials, applied, serial, admin, users, report } = JSON.parse(
       text ?? '',
     ) as StoredState; // checked below
     const newest = Object.entries(credentials).map(([name, { serial, generation, isRemoved }]) => {
@@ -75,6 +84,7 @@ export function parseClientState(text: string | undefined): ClientState {
       ledger: mergeLedgers(ledger ? Object.entries(ledger) : newest),
       applied: String(applied),
       serial: Number.isSafeInteger(serial) ? serial : 0,
+      ...(typeof admin === 'string' && { admin }),
       users: { ...users },
       ...(clients && { report: { checkedAtMs: Number(report?.checkedAtMs) || 0, clients } }),
     };
@@ -83,7 +93,8 @@ export function parseClientState(text: string | undefined): ClientState {
   }
 }
 
-export function writeClientState({ ledger, applied, serial, users, report }: ClientState): string {
+export function writeClientState(state: ClientState): string {
+  const { ledger, applied, serial, admin, users, report } = state;
   const bySerial = [...ledger]
     .map(([user, generation]) => ({
       ...splitClientUser(user),
@@ -97,6 +108,7 @@ export function writeClientState({ ledger, applied, serial, users, report }: Cli
     credentials,
     applied,
     serial,
+    admin,
     users,
     report,
   });

@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isEtcdError, messageOf } from '../base/index.ts';
 import {
+  awaitingFirstPass,
   readClientState,
   writeClientState,
   type ClientState,
@@ -54,6 +55,14 @@ export class LocalClients {
     this.onLogin = onLogin;
     this.paths = paths;
     this.notices = notices;
+  }
+
+  /** Call before the members start, so that they admit nobody else until the first pass. */
+  closeUntilFirstPass(config: ClusterConfig, cluster: ClusterState): void {
+    if (kitClientsOf(config).length === 0) return;
+    ensurePasswords(this.paths, cluster);
+    this.onLogin();
+    this.save(awaitingFirstPass(readClientState(this.paths.root), ROOT));
   }
 
   /** Starts a pass if the configuration has changed or one is due. Never rejects. */

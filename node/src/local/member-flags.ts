@@ -91,6 +91,8 @@ export function memberFlags(
 
     '--initial-cluster-state',
     state.founded || member.phase === 'joining' ? 'existing' : 'new',
+    '--client-state-dir',
+    paths.root,
     ...(state.tls === 'mutual' ? tlsFlags(paths, member.name) : []),
     ...settingFlags(paths, config, member.name),
   ];

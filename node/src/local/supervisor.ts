@@ -141,6 +141,7 @@ export class Supervisor implements ScalingHost {
 
   startMembers(): void {
     if (this.runsMembers || this.isStopping) return;
+    this.clients.closeUntilFirstPass(this.config, this.state);
     this.runsMembers = true;
     this.maintenance.checkSoon();
     for (const member of this.state.members) if (this.mayStart(member)) this.launch(member);

@@ -50,6 +50,8 @@ export interface ActionContext {
   readonly kit: KitFile;
   readonly snapshot: Snapshot;
   readonly now: Date;
+  /** Further entries to write with the policy. */
+  readonly withPolicy?: Texts;
 }
 
 type Texts = Readonly<Record<string, string>>;
@@ -199,11 +201,11 @@ async function holdForRestore({ api, kit, now }: ActionContext): Promise<void> {
 }
 
 async function savePolicy(
-  { api, kit, snapshot, now }: ActionContext,
+  { api, kit, snapshot, now, withPolicy }: ActionContext,
   policy: Policy,
   trust: Trust,
 ): Promise<void> {
-  const data = policyData(policy, trust);
+  const data = { ...policyData(policy, trust), ...withPolicy };
   const written = { [WRITTEN_AT]: now.toISOString() };
   for (const [name, before] of snapshot.policyMaps) {
     if (before === undefined) {

@@ -1,6 +1,7 @@
 // The task for certificates and the TLS policy: observe, plan, check the gate, and act.
 import type { KitFile } from '../kubernetes/index.ts';
 import { act } from './act.ts';
+import { closeUntilFirstPass } from './clients/first-start.ts';
 import { probeIntervalMs, validityOf, withRemarks } from './certificate-report.ts';
 import { ClientGrace, graceMs, type GraceDeps } from './client-grace.ts';
 import { withClientNames } from './client-names.ts';
@@ -239,7 +240,10 @@ export class CertificateTask implements Task {
 
   private async perform(kit: KitFile, snapshot: Snapshot, action: Action): Promise<Outcome> {
     const { api, now, emitEvent } = this.world;
-    await act({ api, kit, snapshot, now: now() }, action);
+    // Members start as soon as they have a policy.
+    const isFirst = action.kind === 'set-policy' && action.from === undefined;
+    const withPolicy = isFirst ? await closeUntilFirstPass(api, kit, snapshot) : {};
+    await act({ api, kit, snapshot, now: now(), withPolicy }, action);
     // The last refresh of the pods came before this write.
     this.refreshedMs = 0;
     if (action.kind === 'request-reissue' && action.secret === probeSecret(kit)) {

@@ -57,11 +57,14 @@ function givenFlags(source: FlagSource): FlagValues {
   return fromFile;
 }
 
+/** cli/root-password.ts reads these. */
+const NOT_FLAGS = ['ETCD_ROOT_PASSWORD', 'ETCD_ROOT_PASSWORD_FILE'];
+
 /**
  * Lists ETCD_* variables that match no flag. A misspelled one would otherwise be ignored silently.
  */
 export function unknownVariables(environment: FlagSource['environment']): string[] {
-  const known = new Set(FORMS.map(({ name }) => environmentName(name)));
+  const known = new Set([...FORMS.map(({ name }) => environmentName(name)), ...NOT_FLAGS]);
   return Object.keys(environment).filter((name) => name.startsWith('ETCD_') && !known.has(name));
 }
 

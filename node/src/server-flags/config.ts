@@ -126,6 +126,7 @@ function security(read: FlagReader) {
   return {
     /** The directory with the TLS policy and certificates, or '' if TLS is configured by flags. */
     tlsDir: read.text('tls-dir'),
+    clientStateDir: read.text('client-state-dir'),
     clientTls: tlsConfig(read, ''),
     peerTls: tlsConfig(read, 'peer-'),
     selfSignedCertValidityYears: read.number('self-signed-cert-validity', 0) || 1,

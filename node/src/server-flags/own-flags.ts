@@ -7,6 +7,7 @@ const OWN_GROUPS = ['Audit log', 'Kubernetes'];
 export const OWN_FLAGS: ReadonlySet<string> = new Set([
   ...FLAG_SPECS.filter(({ group }) => OWN_GROUPS.includes(group)).map(({ name }) => name),
   'check-config',
+  'client-state-dir',
   'data-check',
   'data-check-interval',
   'enforce-limits',

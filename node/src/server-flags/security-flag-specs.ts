@@ -28,6 +28,12 @@ export const SECURITY_FLAGS: readonly FlagSpec[] = [
       '',
       'Directory containing policy.json, and server/ and peer/ with tls.crt, tls.key and ca.crt. Changes are applied without a restart.',
     ],
+    [
+      'client-state-dir',
+      'string',
+      '',
+      "Directory containing clients.json and login/ of declared clients. While the store's users are older, only the cluster's tools have access. Defaults to --tls-dir.",
+    ],
     ['peer-cert-file', 'string', '', 'Path to the TLS certificate file for peer traffic.'],
     ['peer-key-file', 'string', '', 'Path to the TLS key file for peer traffic.'],
     [

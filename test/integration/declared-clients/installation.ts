@@ -82,6 +82,17 @@ export class Installation {
     return started;
   }
 
+  /** As in a deployment, the member starts once it has a policy. No client has been checked. */
+  static async install(tls: Partial<KitTls>, clients: readonly KitClient[]): Promise<Installation> {
+    const started = new Installation(await freePorts(3));
+    await started.deploy(tls, clients);
+    started.member.start();
+    await started.runTlsJob();
+    await started.untilReady();
+    started.writeRecord();
+    return started;
+  }
+
   /** As the members do. */
   writeRecord(): void {
     this.api.put(CONFIG_MAPS, { metadata: { name: 'binnacle-cluster' } });
@@ -224,6 +235,23 @@ export class Installation {
       });
   }
 
+  loseVolume(): Promise<void> {
+    return this.whileStopped(() => rmSync(this.member.dataDir, { recursive: true }));
+  }
+
+  /** Declares clients in a deployment with `stopped: true`, and starts the member again. */
+  async declareWhileStopped(clients: readonly KitClient[]): Promise<void> {
+    await this.deploy({}, clients);
+    await new ClientJob(this.world, this.kit, OPTIONS).syncWhileStopped();
+    await this.whileStopped(ignore);
+  }
+
+  /** A certificate of the cluster's CA that belongs to no client. */
+  async strangerCredentials(): Promise<Entries> {
+    await this.issueExternally({ name: 'stranger', commonName: 'stranger' });
+    return this.secret('client-stranger-tls');
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.clientJob?.close();
     await this.member.kill();
@@ -234,6 +262,10 @@ export class Installation {
     await this.member.stop();
     work();
     this.member.start();
+    await this.untilReady();
+  }
+
+  private async untilReady(): Promise<void> {
     await eventually('the member', async () => (await fetch(`${this.probeUrl}/readyz`)).ok);
   }
 
@@ -250,7 +282,7 @@ export class Installation {
   private get world() {
     return {
       api: this.api,
-      endpoint: `https://${this.address}`,
+      endpoint: `${this.kit.tls.mode === 'plain' ? 'http' : 'https'}://${this.address}`,
       query: async () => parseReport(await (await fetch(`${this.probeUrl}/probe/tls`)).text()),
       now: () => new Date(),
       sleep: () => this.certManager.issue(new Date()).then(() => sleep(500)),
@@ -259,7 +291,10 @@ export class Installation {
     };
   }
 
-  private async issueExternally({ name, commonName }: KitClient): Promise<void> {
+  private async issueExternally({
+    name,
+    commonName,
+  }: Pick<KitClient, 'name' | 'commonName'>): Promise<void> {
     const held = this.secret(`client-${name}-tls`)['tls.crt'];
     if (held !== undefined && new X509Certificate(held).subject === `CN=${commonName}`) return;
     const { 'tls.crt': certificate = '', 'tls.key': key = '' } = this.secret('ca');

@@ -14,7 +14,8 @@ interface RunFile {
   readonly configuration: { readonly state: string };
 }
 
-export async function startProject(members: number, initial: object = {}) {
+/** Does not start the cluster. */
+export async function createProject(members: number, initial: object = {}) {
   const directory = fs.realpathSync(scratchDirectory('local'));
   const clientPort = await freePortRange(42);
   const path = (name: string) => join(directory, name);
@@ -40,7 +41,6 @@ export async function startProject(members: number, initial: object = {}) {
     return { caFile: file('ca.crt'), certFile: file(`${name}.crt`), keyFile: file(`${name}.key`) };
   };
   write({});
-  expect(await binnacle('up', '--detach')).toMatchObject({ code: 0 });
   return {
     endpoints,
     path,
@@ -65,4 +65,10 @@ export async function startProject(members: number, initial: object = {}) {
   };
 }
 
-export type Project = Awaited<ReturnType<typeof startProject>>;
+export type Project = Awaited<ReturnType<typeof createProject>>;
+
+export async function startProject(members: number, initial: object = {}): Promise<Project> {
+  const project = await createProject(members, initial);
+  expect(await project.binnacle('up', '--detach')).toMatchObject({ code: 0 });
+  return project;
+}

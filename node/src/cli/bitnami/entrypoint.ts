@@ -6,12 +6,13 @@ import { showAsProgram } from '../../platform/process/identity.ts';
 import { useBlockingOutput } from '../../platform/process/output.ts';
 import { handleSignals } from '../../platform/process/signals.ts';
 import { collectFlags } from '../../server/index.ts';
+import { runServer } from '../server-command.ts';
 import {
+  forMember,
   requireAuthenticationChoice,
   resolveEnvironment,
   type Environment,
 } from './environment.ts';
-import { runMember } from './member.ts';
 
 const RUN_SCRIPT = '/opt/bitnami/scripts/etcd/run.sh';
 const USER = 1001;
@@ -40,7 +41,7 @@ async function run([command = '', ...args]: readonly string[]): Promise<void> {
   }
   process.env['BINNACLE_CALLED_AS'] = 'etcd';
   showAsProgram();
-  await runMember(args, environment);
+  await runServer(args, forMember(environment));
 }
 
 /** Files that the member wrote as root could not be opened by a later container. */

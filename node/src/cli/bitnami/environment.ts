@@ -24,9 +24,10 @@ const SNAPSHOT_SETTINGS = [
   'ETCD_SNAPSHOTS_DIR',
   'ETCD_SNAPSHOT_HISTORY_LIMIT',
 ];
-const OWN = ['ETCD_ROOT_PASSWORD', 'ETCD_ON_K8S', ...SWITCHES];
+const OWN = ['ETCD_ON_K8S', ...SWITCHES];
 /** NAME_FILE overrides each of these with the contents of a file. */
 const FROM_FILES = [
+  'ETCD_ROOT_PASSWORD',
   ...OWN,
   ...SNAPSHOT_SETTINGS,
   'ALLOW_NONE_AUTHENTICATION',

@@ -1,6 +1,30 @@
 // ETCD_ROOT_PASSWORD with real processes. A client tries to write anonymously from the start.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { cluster, PASSWORD, PUT } from './testing/cluster.ts';
+
+const MAIN = join(import.meta.dirname, '../main.ts');
+
+test.each(['ETCD_ROOT_PASSWORD', 'ETCD_ROOT_PASSWORD_FILE'])(
+  '%s applies without the entry point too',
+  async (name) => {
+    const { start, logIn, directory } = await cluster(1);
+    writeFileSync(join(directory, 'password'), 'secret\n');
+    const value = name.endsWith('_FILE') ? 'password' : 'secret';
+    const member = start(0, { [name]: value, BINNACLE_CALLED_AS: 'etcd' }, [MAIN]);
+    expect(await member.firstWrite()).toBe('denied');
+    await logIn(0);
+    expect(member.log()).not.toMatch(/secret|unknown environment variable/);
+  },
+);
+
+test.each(['/dev/null', 'missing'])('a password file %s stops the start', async (path) => {
+  const { start } = await cluster(1);
+  const member = start(0, { ETCD_ROOT_PASSWORD_FILE: path }, [MAIN]);
+  expect(await member.firstWrite()).not.toBe('accepted');
+  await expect.poll(member.log).toContain('cannot read ETCD_ROOT_PASSWORD_FILE');
+});
 
 test('a first start that is killed before each step never accepts an anonymous write', async () => {
   const { start, call, logIn } = await cluster(1);

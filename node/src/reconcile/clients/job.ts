@@ -6,6 +6,7 @@ import type { ClientOptions } from '../../client/index.ts';
 import {
   CLIENT_STATE_FILE,
   CONFIG_MAPS,
+  awaitingFirstPass,
   isKubernetesError,
   isStandby,
   mergeLedgers,
@@ -82,7 +83,8 @@ export class ClientJob {
    */
   async sync(): Promise<Problem[]> {
     const { kit, ...stored } = await this.read();
-    if (kit.clients === undefined && stored.state.ledger.size === 0) return [];
+    if (kit.clients === undefined && stored.state.ledger.size + stored.state.serial === 0)
+      return [];
     const record = (problems: readonly Problem[], clients = kit.clients ?? []) =>
       this.update((state) => withReport(state, clients, problems, this.world.now().getTime()));
     const ofStore = await this.syncStore(kit, stored).catch(async (error: unknown) => {
@@ -94,6 +96,18 @@ export class ClientJob {
     const problems = [...ofStore, ...(await this.syncSecrets())];
     await record(problems);
     return problems;
+  }
+
+  /** A pass while the members are stopped. They start closed if a first client is declared. */
+  async syncWhileStopped(): Promise<void> {
+    const { api, now } = this.world;
+    const { kit, state } = await this.read();
+    if ((kit.clients ?? []).length > 0 && state.serial === 0) {
+      await ensureLogin(api, kit, await ensureSeed(api, kit), undefined);
+      const { leaves } = (await observe(api, kit, now())).observed;
+      await this.update((latest) => awaitingFirstPass(latest, commonNameOf(leaves.client)));
+    }
+    await this.syncSecrets();
   }
 
   /**
@@ -193,6 +207,8 @@ export class ClientJob {
     const login = await ensureLogin(api, kit, seed, maps[0] && now());
     const { policy, leaves } = (await observe(api, kit, now())).observed;
     if (policy === undefined) throw new NotYet('the TLS policy exists');
+    const admin = commonNameOf(leaves.client);
+    if (admin !== state.admin) await this.update(() => ({ admin }));
     await this.checkBootstrapped(kit);
     const byPassword = usesPasswords(kit, policy);
     const result = await this.keeper
@@ -202,7 +218,7 @@ export class ClientJob {
         state: { ...state, ledger },
         seed,
         seedPlace: `Secret ${seedSecret(kit)}`,
-        admin: byPassword ? (login?.user ?? ROOT) : commonNameOf(leaves.client),
+        admin: byPassword ? (login?.user ?? ROOT) : admin,
         rootPassword: login?.user === ROOT ? login.password : passwordOf(seed, ROOT),
         checkAdmin: (isOwnRoot) => {
           if (byPassword) this.checkLogin(kit, login, isOwnRoot ? '' : passwordOf(seed, ROOT));

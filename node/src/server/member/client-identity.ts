@@ -16,7 +16,8 @@ export function accessOf(
   // A policy in --tls-dir can accept client certificates without --client-cert-auth being set.
   const namesInCertificates = config.clientTls.clientCertAuth || config.tlsDir !== '';
   const { auth } = state;
-  const suspension = config.tlsDir === '' ? undefined : outdatedAccess(config.tlsDir, auth);
+  const directory = config.clientStateDir || config.tlsDir;
+  const suspension = directory === '' ? undefined : outdatedAccess(directory, auth);
   return new AccessControl({ auth, signedTokens, namesInCertificates, applied, suspension });
 }
 

@@ -1,8 +1,8 @@
 // The image's member without the change of user, which could not read a clone. With KILL_AT_STEP,
 // the process kills itself just before it proposes that request.
 import { Proposer } from '../../../server/member/proposer.ts';
-import { resolveEnvironment } from '../environment.ts';
-import { runMember } from '../member.ts';
+import { runServer } from '../../server-command.ts';
+import { forMember, resolveEnvironment } from '../environment.ts';
 
 const step = process.env['KILL_AT_STEP'] ?? '';
 // oxlint-disable-next-line typescript/unbound-method -- it is called with its receiver
@@ -13,4 +13,4 @@ Proposer.prototype.propose = function (request, ...rest) {
 };
 
 process.env['BINNACLE_CALLED_AS'] = 'etcd';
-await runMember([], resolveEnvironment(process.env));
+await runServer([], forMember(resolveEnvironment(process.env)));

@@ -3,14 +3,35 @@
 // The steps depend only on the replicated users and roles. An interrupted setup therefore continues
 // at the next start, and any majority completes it. They are proposed without a user, so none of
 // them takes effect once another member has enabled authentication.
-import { ROOT, type AuthStore } from '../../auth/index.ts';
-import { messageOf, pause } from '../../base/index.ts';
-import { Passwords } from '../../platform/index.ts';
-import { ConfigError, type Member } from '../../server/index.ts';
-import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
-import { AuthUserAddRequest } from '../../wire/gen/rpc.ts';
+import { readFileSync } from 'node:fs';
+import { ROOT, type AuthStore } from '../auth/index.ts';
+import { messageOf, pause } from '../base/index.ts';
+import { Passwords } from '../platform/index.ts';
+import { ConfigError, type FlagSource, type Member } from '../server/index.ts';
+import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
+import { AuthUserAddRequest } from '../wire/gen/rpc.ts';
 
 const RETRY_MS = 200;
+
+/**
+ * Bitnami's variables apply however the member is started, because ignoring them would leave it
+ * open. The file takes precedence.
+ * @returns '' if there is no password
+ * @throws ConfigError if the file is unreadable or empty
+ */
+export function rootPasswordIn(environment: FlagSource['environment']): string {
+  const path = environment['ETCD_ROOT_PASSWORD_FILE'];
+  if (!path) return environment['ETCD_ROOT_PASSWORD'] ?? '';
+  try {
+    const password = readFileSync(path, 'utf8').replace(/\n+$/, '');
+    if (password === '') throw new Error(`${path} is empty`);
+    return password;
+  } catch (error) {
+    throw new ConfigError(
+      `cannot read ETCD_ROOT_PASSWORD_FILE: ${messageOf(error)}. Write the password to the file, and make it readable by the member's user`,
+    );
+  }
+}
 
 /** Resolves once the member may serve clients. It must have caught up with the leader. */
 export async function applyRootPassword(member: Member, password: string): Promise<void> {
