@@ -373,6 +373,14 @@ backup:
     # Key file to use instead of a Secret. The path is relative to cluster.yaml or, on Kubernetes,
     # under one of extraVolumeMounts.
     keyFile: ""
+  # Let default values shorten the retention and the recovery window that a destination has
+  # recorded. Other values always do. Unset it after the next backup.
+  # allowShorterRetention:
+  # Without a key, stop encrypting at a destination whose backups are encrypted. Unset it after the
+  # next backup.
+  # allowUnencrypted:
+  # IDs of keys that the key file may lack, although backups still need them.
+  # retiredKeys:
   # Compress new backups, before any encryption. One of none, zstd.
   compression: none
   # Verify each backup by restoring it into a temporary member and comparing it with the source.

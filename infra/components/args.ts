@@ -715,6 +715,18 @@ export interface BackupArgs {
   retention?: RetentionArgs;
   /** Client-side encryption. */
   encryption?: EncryptionArgs;
+  /**
+   * Let default values shorten the retention and the recovery window that a destination has
+   * recorded. Other values always do. Unset it after the next backup.
+   */
+  allowShorterRetention?: Input<boolean>;
+  /**
+   * Without a key, stop encrypting at a destination whose backups are encrypted. Unset it after
+   * the next backup.
+   */
+  allowUnencrypted?: Input<boolean>;
+  /** IDs of keys that the key file may lack, although backups still need them. */
+  retiredKeys?: Input<Input<string>[]>;
   /** Compress new backups, before any encryption. Default: none. */
   compression?: Input<Compression>;
   /**

@@ -10,6 +10,7 @@ const STANDBY_LAG_SECONDS = 90;
 
 export const backupAlerts = (params: AlertParams): Alert[] => [
   ...notVerified(params),
+  volumeFull(params),
   archiveLag(params),
   standbyBehind(params),
 ];
@@ -56,6 +57,19 @@ function notVerified(params: AlertParams): Alert[] {
       summary: `No secondary backup has been verified in the last ${params.secondaryHours} hours.`,
     },
   ];
+}
+
+function volumeFull(params: AlertParams): Alert {
+  const evicted = `binnacle_backup_last_eviction_timestamp_seconds${selector(params)}`;
+  return {
+    alert: 'BinnacleBackupVolumeFull',
+    needs: 'backup',
+    runbook: 'backup-volume-full',
+    severity: 'warning',
+    for: '15m',
+    expr: `time() - max(${evicted}) < ${params.backupSeconds}`,
+    summary: 'The backup volume is full, so backups are deleted before their retention ends.',
+  };
 }
 
 /** Members report no lag at all until an archiver has reached them. */

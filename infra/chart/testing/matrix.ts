@@ -80,6 +80,7 @@ const SINGLE: readonly Input[] = [
     extraVolumes: [{ name: 'audit-log', emptyDir: {} }],
     extraVolumeMounts: [{ name: 'audit-log', mountPath: '/var/log/audit' }],
   },
+  { backup: { enabled: true, retiredKeys: ['0123456789abcdef'] } },
   { tls: { certificateGeneration: 2 }, backup: { enabled: true, waitForRestore: true } },
   {
     audit: {

@@ -1,6 +1,6 @@
 // Listing and selecting backups.
 import { describe, expect, test } from 'vitest';
-import { choose, loadCatalog, unusableAfter } from './catalog.ts';
+import { choose, loadCatalog } from './catalog.ts';
 import {
   dataObject,
   manifestObject,
@@ -10,7 +10,7 @@ import {
 } from './manifest.ts';
 import { prune } from './prune.ts';
 import { MemoryDestination } from './testing/memory-destination.ts';
-import { VERIFIED, manifestAt } from './testing/manifests.ts';
+import { explicitly, VERIFIED, manifestAt } from './testing/manifests.ts';
 
 const OLD = manifestAt('2026-11-19T00:00:00Z', { verified: VERIFIED });
 const MIDDLE = manifestAt('2026-11-20T00:00:00Z', {
@@ -50,13 +50,12 @@ test('backups of one second are ordered by their start, not by their random suff
   const third = at(300, '111111');
   const catalog = await loadCatalog(await destinationWith(first, second, third));
   expect(catalog.backups).toEqual([third, second, first]);
-  expect(unusableAfter(catalog, {}, second)).toEqual([third]);
+  expect(choose(catalog, {}, '')).toEqual(third);
 });
 
-test('selects the newest verified backup, overall or up to a time or revision', async () => {
+test('selects the newest backup, verified or not, overall or up to a time or revision', async () => {
   const catalog = await loadCatalog(await destinationWith(OLD, MIDDLE, NEW));
-  expect(choose(catalog, {}, '')).toEqual(MIDDLE);
-  expect(choose(catalog, { allowUnverified: true }, '')).toEqual(NEW);
+  expect(choose(catalog, {}, '')).toEqual(NEW);
   expect(choose(catalog, { name: NEW.name }, '')).toEqual(NEW);
   expect(choose(catalog, { time: new Date('2026-11-19T12:00:00Z') }, '')).toEqual(OLD);
   expect(choose(catalog, { time: new Date(MIDDLE.savedAt) }, '')).toEqual(MIDDLE);
@@ -79,9 +78,16 @@ test('a backup that failed verification can be selected only by name', async () 
   const catalog = await loadCatalog(await destinationWith(failed));
   expect(() => choose(catalog, { allowUnverified: true }, 'x')).toThrow('no usable backup');
   expect(choose(catalog, { name: failed.name }, '')).toEqual(failed);
-  const unverified = await loadCatalog(await destinationWith(NEW));
-  expect(() => choose(unverified, {}, 'x')).toThrow('none is verified');
 });
+
+test.each(['imported', 'before-restore', 'before-overwrite'])(
+  'an unverified backup with the reason %s is not selected by default',
+  async (reason) => {
+    const catalog = await loadCatalog(await destinationWith({ ...NEW, reason }));
+    expect(() => choose(catalog, {}, 'x')).toThrow('select one with --name');
+    expect(choose(catalog, { allowUnverified: true }, '').name).toBe(NEW.name);
+  },
+);
 
 describe('clusters that share a destination', () => {
   const DAYS = ['2026-11-17', '2026-11-18', '2026-11-19', '2026-11-20', '2026-11-21'];
@@ -112,9 +118,9 @@ describe('clusters that share a destination', () => {
     const destination = await destinationWith(first, second, ...others);
     const one = { count: 1, days: 0 };
     const newest = others.at(-1)!;
-    const dry = await prune(destination, one, { dryRun: true });
+    const dry = await prune(destination, explicitly(one), { dryRun: true });
     expect(names(dry.kept.backups)).toEqual([newest.name, second.name]);
-    const { deleted } = await prune(destination, one, { owner: prod });
+    const { deleted } = await prune(destination, explicitly(one), { owner: prod });
     expect(names(deleted)).toEqual([first.name]);
     const { backups } = await loadCatalog(destination);
     expect(names(backups)).toEqual(names([second, ...others]).reverse());
@@ -128,12 +134,13 @@ test('pruning deletes expired backups and old orphaned data', async () => {
   await destination.put('20261121T101010Z-aaaaaa.snapshot', Buffer.from('under way'));
   const found = destination.objects.get(orphan);
   if (found !== undefined) found.modifiedAtMs = Date.now() - 2 * 3_600_000;
-  const dry = await prune(destination, { count: 1, days: 0 }, { dryRun: true });
+  const dry = await prune(destination, explicitly({ count: 1, days: 0 }), { dryRun: true });
   expect(dry.deleted).toEqual([OLD]);
   expect(destination.objects.size).toBe(8);
-  const { deleted, leftovers, kept } = await prune(destination, { count: 1, days: 0 });
+  const { deleted, leftovers, kept } = await prune(destination, explicitly({ count: 1, days: 0 }));
   expect([deleted, leftovers, kept.backups]).toEqual([[OLD], 1, [NEW, MIDDLE]]);
-  expect([...destination.objects.keys()].sort()).toEqual(
+  const names = [...destination.objects.keys()].filter((name) => !name.startsWith('policy-'));
+  expect(names.sort()).toEqual(
     [
       ...[MIDDLE, NEW].flatMap(({ name, data }) => [manifestObject(name), data.object]),
       '20261121T101010Z-aaaaaa.snapshot',

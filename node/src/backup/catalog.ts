@@ -6,7 +6,7 @@ import {
   type StoredObject,
 } from './destinations/destination.ts';
 import { correctedDates, redated } from './dates.ts';
-import { BackupError, isBackupError } from './errors.ts';
+import { BackupError, DeniedError } from './errors.ts';
 import { backupOf, compareStarts, manifestObject, startedAtMs, type Manifest } from './manifest.ts';
 import { loadManifest } from './manifest-store.ts';
 import { backupsToChooseFrom, isOwnedBy, type Owner } from './owner.ts';
@@ -51,7 +51,7 @@ export async function loadCatalog(destination: Destination): Promise<Catalog> {
 /** Empty if the credentials can only write, which is enough to save a backup. */
 export function loadCatalogIfAllowed(destination: Destination): Promise<Catalog> {
   return loadCatalog(destination).catch((error: unknown) => {
-    if (!isBackupError(error, 'Destination')) throw error;
+    if (!(error instanceof DeniedError)) throw error;
     return catalogOf(destination, []);
   });
 }
@@ -159,11 +159,18 @@ export interface Choice {
   readonly time?: Date;
   /** Selects the newest backup at or below this revision. */
   readonly revision?: number;
-  /** Also considers unverified backups. A backup selected by name never has to be verified. */
+  /** Uses a backup without verifying it, and also considers safety backups and imports. */
   readonly allowUnverified?: boolean;
 }
 
+/** Safety backups and imports hold other data on purpose, so they count only once verified. */
+const ROUTINE_REASONS = ['scheduled', 'manual', 'archive'];
+
+const isCandidate = ({ verified, reason }: Manifest, { allowUnverified }: Choice): boolean =>
+  verified !== null || allowUnverified === true || ROUTINE_REASONS.includes(reason);
+
 /**
+ * The result may be unverified; see recovery/point-in-time/unverified.ts.
  * @throws BackupError NotFound; Damaged if the choice may mean a backup whose manifest is
  * unreadable
  */
@@ -173,7 +180,7 @@ export function choose(
   destination: string,
   now = new Date(),
 ): Manifest {
-  const { name, owner, time, revision, allowUnverified = false } = choice;
+  const { name, owner, time, revision } = choice;
   if (name !== undefined) {
     const named = catalog.backups.find((backup) => backup.name === name);
     if (named !== undefined) return named;
@@ -185,7 +192,7 @@ export function choose(
   const fitting = backups.filter(
     (backup) => backup.failed === null && fits(redated(catalog, backup), choice),
   );
-  const usable = fitting.filter(({ verified }) => allowUnverified || verified !== null);
+  const usable = fitting.filter((backup) => isCandidate(backup, choice));
   const found = newestIn(usable, now);
   const isLater = laterThan(found, backups, choice);
   const damaged = catalog.unreadable.findLast(({ object }) => isLater(object));
@@ -200,7 +207,7 @@ export function choose(
   if (fitting.length > 0) {
     throw new BackupError(
       'NotFound',
-      `${fitting.length} backups at ${destination} match, but none is verified: run 'binnacle backup verify', or add --allow-unverified`,
+      `${fitting.length} backups at ${destination} match, but all are safety backups or imports: select one with --name`,
     );
   }
   const wanted =
@@ -215,14 +222,12 @@ export function choose(
   );
 }
 
-/** The newer backups that suit the choice, but have failed or are not verified. */
-export function unusableAfter({ backups }: Catalog, choice: Choice, chosen: Manifest): Manifest[] {
+/** The newer backups that suit the choice, but have failed or are not candidates. */
+function unusableAfter({ backups }: Catalog, choice: Choice, chosen: Manifest): Manifest[] {
   return backups
     .filter((one) => isOwnedBy(one, chosen.cluster) && fits(one, choice))
     .filter((one) => compareStarts(one, chosen) > 0)
-    .filter(
-      ({ failed, verified }) => failed !== null || (verified === null && !choice.allowUnverified),
-    );
+    .filter((one) => one.failed !== null || !isCandidate(one, choice));
 }
 
 /** Describes the newer backups that `choose` passed over, newest first. */
@@ -233,7 +238,8 @@ export function skippedBackups(catalog: Catalog, choice: Choice, chosen: Manifes
     .filter(({ name }) => isLater(name))
     .map(({ name }) => `${backupOf(name)?.name} has no manifest, so it is unfinished or damaged`);
   const unusable = unusableAfter(catalog, choice, chosen).map(
-    ({ name, failed }) => `${name} ${failed ? 'failed verification' : 'is not verified'}`,
+    ({ name, failed, reason }) =>
+      `${name} ${failed ? 'failed verification' : `has the reason ${reason}`}`,
   );
   return [...new Set(withoutManifest), ...unusable].sort().reverse();
 }

@@ -5,7 +5,7 @@ import { dateWarnings } from './dates.ts';
 import { BackupError } from './errors.ts';
 import { updateManifest } from './manifest-store.ts';
 import { prune } from './prune.ts';
-import { VERIFIED, manifestAt } from './testing/manifests.ts';
+import { explicitly, VERIFIED, manifestAt } from './testing/manifests.ts';
 import { MemoryDestination } from './testing/memory-destination.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -32,7 +32,7 @@ async function storing(ages: [number, number?][], presentDaysAgo = 0) {
 }
 
 async function keptRevisions(destination: MemoryDestination, days: number): Promise<number[]> {
-  const { kept } = await prune(destination, { count: 0, days });
+  const { kept } = await prune(destination, explicitly({ count: 0, days }));
   return kept.backups.map(({ content }) => content.revision);
 }
 
@@ -69,7 +69,7 @@ test('a clock that is ahead of the destination expires nothing, but time that pa
   const ages: [number][] = [[110], [103], [102], [101]];
   const ahead = await storing(ages, 100);
   expect(await keptRevisions(ahead, 7)).toEqual([4, 3, 2]);
-  expect(ahead.objects.size).toBe(6);
+  expect([...ahead.objects.keys()].filter((name) => !name.startsWith('policy-'))).toHaveLength(6);
   expect(await keptRevisions(await storing(ages), 7)).toEqual([4]);
 });
 
@@ -77,8 +77,8 @@ test('an upload in progress is not pruned by a machine whose clock is ahead', as
   const destination = await storing([[0.3]], 0.2);
   const { data } = manifestAt(daysAgo(0.2).toISOString());
   await destination.put(data.object, new Uint8Array(0));
-  expect((await prune(destination, { count: 0, days: 7 })).leftovers).toBe(0);
+  expect((await prune(destination, explicitly({ count: 0, days: 7 }))).leftovers).toBe(0);
   destination.put = () => Promise.reject(new BackupError('Destination', 'access denied'));
-  expect((await prune(destination, { count: 0, days: 7 })).leftovers).toBe(0);
+  expect((await prune(destination, explicitly({ count: 0, days: 7 }))).leftovers).toBe(0);
   expect(destination.objects.has(data.object)).toBe(true);
 });

@@ -41,6 +41,13 @@ export class ImmutableError extends BackupError {
   }
 }
 
+/** The credentials lack the permission, so the request will not succeed if it is repeated. */
+export class DeniedError extends BackupError {
+  constructor(message: string, options?: ErrorOptions) {
+    super('Destination', message, options);
+  }
+}
+
 /** Returns false if the request had no effect because its object is immutable. */
 export async function unlessImmutable(request: Promise<void>): Promise<boolean> {
   try {

@@ -1,7 +1,7 @@
 // Chooses the backups to delete early from a volume that is too small for the retention policy.
 // Space for two copies is enough.
 import type { Catalog } from './catalog.ts';
-import type { Manifest } from './manifest.ts';
+import { isSafetyBackup, type Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';
 import { isAhead } from './retention.ts';
 
@@ -31,7 +31,7 @@ export interface Shortfall {
 }
 
 /** These may be the only copy of their state, although nobody has verified them. */
-const isUnique = ({ reason }: Manifest): boolean => ['before-restore', 'imported'].includes(reason);
+const isUnique = (one: Manifest): boolean => isSafetyBackup(one) || one.reason === 'imported';
 const isOfCluster = ({ reason }: Manifest): boolean => reason !== 'imported';
 
 /** Deletes nothing unless a backup remains and the next one then fits. */

@@ -5,7 +5,7 @@ import { identityOf, selectable, type Identity } from './lineage.ts';
 import type { Manifest } from './manifest.ts';
 import { updateManifest } from './manifest-store.ts';
 import { prune } from './prune.ts';
-import { VERIFIED, manifestAt } from './testing/manifests.ts';
+import { explicitly, VERIFIED, manifestAt } from './testing/manifests.ts';
 import { MemoryDestination } from './testing/memory-destination.ts';
 
 const owner = { name: 'shop' };
@@ -37,7 +37,10 @@ async function site(...backups: Manifest[]) {
       return hourOf(choose(selectable(await loadCatalog(destination), choice, ''), choice, ''));
     },
     async keptBy(running?: Identity): Promise<number[]> {
-      const { kept } = await prune(destination, { count: 1, days: 0 }, { owner, running });
+      const { kept } = await prune(destination, explicitly({ count: 1, days: 0 }), {
+        owner,
+        running,
+      });
       return kept.backups.map(hourOf).reverse();
     },
   };

@@ -79,10 +79,12 @@ export interface Manifest {
   /** An in-place restore changes the ID. */
   readonly cluster: Owner & { readonly id: string };
   readonly member: { readonly id: string; readonly name: string; readonly role: string };
-  /** `scheduled`, `manual`, `archive` or `before-restore`. */
+  /** `scheduled`, `manual`, `archive`, `imported`, `before-restore` or `before-overwrite`. */
   readonly reason: string;
   /** In a safety backup: the restore that it precedes. Version 0.3 does not record it. */
   readonly restore?: RestoreLink | undefined;
+  /** In a safety backup: the keys that a restore then wrote. See recovery/prefix/safety.ts. */
+  readonly overwritten?: string;
   /** The last backup of an earlier cluster with this name, whose data this cluster lacks. */
   readonly replaces?: string | undefined;
   /** Versions before 0.10 record neither this nor `isAuthEnabled`. */
@@ -120,6 +122,8 @@ export interface Manifest {
   readonly isManual?: boolean;
   /** It was saved to a volume from which backups are deleted early when space runs out. */
   readonly prunesWhenFull?: boolean;
+  /** Neither its command nor the destination had a retention, so the default one may delete it. */
+  readonly hasDefaultRetention?: boolean;
   /**
    * The numbers of its amendments, in ascending order. They come from the listing, and are not
    * stored.
@@ -135,6 +139,9 @@ export const heldBy = ({ verified, content }: Manifest): ContentMark => ({
   ...content,
   ...verified,
 });
+
+export const isSafetyBackup = ({ reason }: Pick<Manifest, 'reason'>): boolean =>
+  reason.startsWith('before-');
 
 export const instanceOf = ({ lineage, cluster }: Manifest): string =>
   lineage?.instance ?? cluster.id;

@@ -7,7 +7,8 @@ import { deletable, type Identity } from './lineage.ts';
 import type { Manifest } from './manifest.ts';
 import { removeBackup } from './manifest-store.ts';
 import { ownedBy, ownerText, type Owner } from './owner.ts';
-import { expired, type Retention } from './retention.ts';
+import { applyRetention, type Applied, type WantedRetention } from './policy/retention.ts';
+import { expired } from './retention.ts';
 
 /** A manifest is written shortly after its data, so data of this age without one is abandoned. */
 const ORPHAN_AGE_MS = 60 * 60_000;
@@ -22,6 +23,8 @@ export interface Pruned {
   readonly leftovers: number;
   /** The names that were not pruned, because several clusters use them. */
   readonly shared: readonly string[];
+  /** Why more is kept than the command's own retention would keep. */
+  readonly advice: readonly string[];
   readonly kept: Catalog;
 }
 
@@ -33,18 +36,27 @@ export interface PruneOptions {
   /** The default is this machine's clock, unless the destination's shows that it is ahead. */
   readonly now?: Date;
   readonly dryRun?: boolean;
+  readonly note?: (line: string) => void;
 }
 
-/** @throws BackupError Destination */
+/**
+ * Each cluster's policy at the destination decides, together with `wanted`.
+ * @throws BackupError Destination, Damaged
+ */
 export async function prune(
   destination: Destination,
-  retention: Retention,
-  { owner, running, now, dryRun = false }: PruneOptions = {},
+  wanted: WantedRetention,
+  { owner, running, now, note, dryRun = false }: PruneOptions = {},
 ): Promise<Pruned> {
   const catalog = await loadCatalog(destination);
   const { lineages, shared } = lineagesIn(catalog, owner, running);
+  const policies: (Applied & Lineage)[] = [];
+  for (const one of lineages) {
+    const place = { destination, owner: one.owner, note };
+    policies.push({ ...one, ...(await applyRetention(place, one.backups, wanted, dryRun)) });
+  }
   const dueAt = (timeMs: number) =>
-    lineages.flatMap((backups) => dueAmong(catalog, backups, retention, new Date(timeMs)));
+    policies.flatMap((policy) => dueAmong(catalog, policy, new Date(timeMs)));
   const localMs = now?.getTime() ?? Date.now();
   const lastStoredMs = [...(catalog.storedAtMs?.values() ?? [])].reduce(
     (a, b) => Math.max(a, b),
@@ -72,28 +84,34 @@ export async function prune(
   if (!dryRun) leftovers += await destination.sweep(agreedMs);
   const backups = catalog.backups.filter((backup) => !deleted.includes(backup));
   const locked = due.length - deleted.length;
-  return { deleted, locked, leftovers, shared, kept: { ...catalog, backups } };
+  const advice = policies.flatMap((policy) => policy.advice ?? []);
+  return { deleted, locked, leftovers, shared, advice, kept: { ...catalog, backups } };
+}
+
+interface Lineage {
+  readonly owner: Owner;
+  readonly backups: readonly Manifest[];
 }
 
 /** Retention applies to each lineage, so that a busy cluster does not evict another's backups. */
 function lineagesIn(catalog: Catalog, owner: Owner | undefined, running: Identity | undefined) {
-  const lineages: Manifest[][] = [];
+  const lineages: Lineage[] = [];
   const shared: string[] = [];
   const names = Map.groupBy(ownedBy(catalog.backups, owner), ({ cluster }) => ownerText(cluster));
   for (const [name, [first]] of names) {
-    const own = deletable(catalog, first!.cluster, running);
-    if (own === undefined) shared.push(name);
-    else lineages.push(ownedBy(own.backups, first!.cluster));
+    const { cluster } = first!;
+    // The archiver prunes its base backups by the recovery window.
+    const backups = deletable(catalog, cluster, running)?.backups.filter((one) => !one.archive);
+    if (backups === undefined) shared.push(name);
+    else lineages.push({ owner: cluster, backups: ownedBy(backups, cluster) });
   }
   return { lineages, shared };
 }
 
-function dueAmong(catalog: Catalog, backups: Manifest[], retention: Retention, now: Date) {
-  // The archiver prunes its base backups by the recovery window.
-  const concerned = backups.filter(({ archive }) => archive === undefined);
-  const dated = concerned.map((backup) => redated(catalog, backup));
-  const due = expired(dated, retention, now);
-  return due.map((backup) => concerned[dated.indexOf(backup)]!);
+function dueAmong(catalog: Catalog, { backups, retention, held }: Applied & Lineage, now: Date) {
+  const dated = backups.map((backup) => redated(catalog, backup));
+  const due = expired(dated, retention, now).map((backup) => backups[dated.indexOf(backup)]!);
+  return due.filter((backup) => !held.includes(backup));
 }
 
 export const abandonedIn = ({ orphans }: Catalog, nowMs: number): string[] =>

@@ -45,21 +45,23 @@ export interface RunReport {
 export async function run(options: RunOptions): Promise<RunReport> {
   const { status } = options;
   let destination: Destination | undefined;
+  let hasEvicted = false;
   try {
     const key = await readKey(options.settings);
     destination = await options.openDestination();
-    const report = await work(options, destination, key);
-    await tryToRecord(options, destination, { warning: report.warning, saved: report.backup });
-    const { name, data, verified } = report.backup;
+    const { backup, ...done } = await work(options, destination, key, () => (hasEvicted = true));
+    const warning = done.warning || (hasEvicted ? VOLUME_FULL : '');
+    await tryToRecord(options, destination, { warning, saved: backup, hasEvicted });
+    const { name, data, verified } = backup;
     if (verified !== null) {
       await status.emitEvent(
         'BackupVerified',
         `${name}: verified by restoring it into a temporary member: revision ${verified.revision}, ${verified.keys} keys, ${data.bytes} bytes, in ${verified.tookMs} ms`,
       );
     }
-    return report;
+    return { backup, warning };
   } catch (error) {
-    await tryToRecord(options, destination, { error: messageOf(error) });
+    await tryToRecord(options, destination, { error: messageOf(error), hasEvicted });
     await status.emitEvent('BackupFailed', messageOf(error));
     throw error;
   } finally {
@@ -71,9 +73,10 @@ async function work(
   options: RunOptions,
   destination: Destination,
   key: SealingKey | undefined,
+  onEviction: () => void,
 ): Promise<RunReport> {
   const { access, settings, note, accepts } = options;
-  const { retention, verifies, prunesWhenFull } = settings;
+  const { verifies, prunesWhenFull } = settings;
   /**
    * Credentials without delete permission are a common safeguard, so a failed prune does not fail
    * the backup.
@@ -82,13 +85,11 @@ async function work(
     try {
       const obstacle = await whyNotDelete(destination, settings);
       if (obstacle !== undefined) throw new BackupError('Refused', obstacle);
-      const { deleted } = await prune(destination, retention, { owner: access, running });
-      for (const { name } of deleted) note(`deleted ${name}`);
-      return '';
+      const pruned = await prune(destination, settings, { owner: access, running, note });
+      for (const { name } of pruned.deleted) note(`deleted ${name}`);
+      return pruned.advice.join('; ');
     } catch (error) {
-      const warning = `old backups could not be deleted: ${messageOf(error)}`;
-      note(warning);
-      return warning;
+      return `old backups could not be deleted: ${messageOf(error)}`;
     }
   };
   const measureCompressed = () => compressedBytesOfCluster(access);
@@ -99,13 +100,15 @@ async function work(
     key,
     note,
     measureCompressed,
+    onEviction,
   });
   // Also prune before saving, so that lowering the retention frees up a full destination.
   await destination.prepare();
   // If the cluster does not respond, nothing shows which backups are its own. `save` reports that.
   const catalog = await loadCatalogIfAllowed(destination);
   const running = (await identifyCluster(access, catalog).catch(() => undefined))?.identity;
-  if (running !== undefined) await makeRoom(running);
+  const earlyWarning = running === undefined ? '' : await makeRoom(running);
+  if (earlyWarning !== '') note(earlyWarning);
   if (!options.isForced) await requireUsefulCopy(options, destination, key, running);
   const marks = {
     ...(prunesWhenFull && { prunesWhenFull }),
@@ -132,7 +135,8 @@ async function work(
   }
   if (accepts) await acceptNewCluster(destination, access, instanceOf(backup));
   const warning = await makeRoom(identityOf(backup));
-  return { backup, warning: warning || (volume.hasEvicted ? VOLUME_FULL : '') };
+  if (warning !== '' && warning !== earlyWarning) note(warning);
+  return { backup, warning };
 }
 
 /**
@@ -167,7 +171,7 @@ async function requireUsefulCopy(
 async function tryToRecord(
   { access, status, settings, note }: RunOptions,
   destination: Destination | undefined,
-  outcome: Pick<RunResult, 'error' | 'warning' | 'saved'>,
+  outcome: Pick<RunResult, 'error' | 'warning' | 'saved' | 'hasEvicted'>,
 ): Promise<void> {
   try {
     const before = await status.read();

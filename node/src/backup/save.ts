@@ -5,21 +5,22 @@ import type { Client } from '../client/index.ts';
 import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import { DigestedStream } from '../platform/index.ts';
 import { renewMarkers } from './bootstrap-markers.ts';
-import { loadCatalogIfAllowed } from './catalog.ts';
+import { loadCatalogIfAllowed, type Catalog } from './catalog.ts';
 import { compress } from './compression.ts';
 import { isStored, type Destination } from './destinations/destination.ts';
 import { seal, type SealingKey } from './encryption.ts';
 import { BackupError, ImmutableError, isBackupError, unlessImmutable } from './errors.ts';
 import { identify, type Identified } from './identify.ts';
-import { rejectIfEncrypted } from './keep-encrypted.ts';
-import { deletable } from './lineage.ts';
 import {
   dataObject,
+  isSafetyBackup,
   manifestObject,
   manifestText,
   newBackupName,
   type Manifest,
 } from './manifest.ts';
+import { requireKeys } from './policy/keys.ts';
+import { hasOnlyDefaults } from './policy/retention.ts';
 import { readSnapshot, type StoredSnapshot } from './read-backup.ts';
 import type { Receipt } from './receipt.ts';
 import { DEFAULT_SETTINGS, type BackupSettings } from './settings.ts';
@@ -41,12 +42,14 @@ const LAG_TIMEOUT_MS = 30_000;
 const LAG_PAUSE_MS = 50;
 
 export interface SaveOptions {
-  /** `manual`, `scheduled`, `archive`, `imported` or `before-restore`. */
-  readonly reason: string;
+  readonly reason: Manifest['reason'];
   readonly restore?: Manifest['restore'];
   /** Links the cluster to all others that have used its name at the destination. */
   readonly accepts?: boolean | undefined;
-  readonly marks?: Pick<Manifest, 'isRepair' | 'isManual' | 'prunesWhenFull'>;
+  readonly marks?: Pick<
+    Manifest,
+    'isRepair' | 'isManual' | 'prunesWhenFull' | 'hasDefaultRetention' | 'overwritten'
+  >;
   /** The default is `DEFAULT_SETTINGS`. */
   readonly settings?: BackupSettings | undefined;
   /** Encrypts the data before it leaves this process. */
@@ -84,10 +87,7 @@ export async function save(
     try {
       const catalog = await loadCatalogIfAllowed(destination);
       const cluster = await identify(client, catalog, access, options.accepts);
-      if (mayLackKey(options)) {
-        const own = deletable(catalog, access, cluster.identity) ?? catalog;
-        rejectIfEncrypted(own.backups, access, destination.label);
-      }
+      const marks = await obeyPolicy(destination, access, catalog, options);
       if (cluster.replaces)
         options.note?.(
           `warning: this cluster lacks the data of the earlier backup ${cluster.replaces}, so the backups of the two clusters are kept apart`,
@@ -100,7 +100,7 @@ export async function save(
       const pinned = await unlessStalled(pinnedSnapshot(client, member), givesUp);
       const stored = await upload(pinned.bytes, destination, how).finally(() => pinned.cancel());
       const copied = { ...stored, content: pinned.content, newestRevision: pinned.newestRevision };
-      return await publish(copied, member, access, destination, { ...options, cluster });
+      return await publish(copied, member, access, destination, { ...options, marks, cluster });
     } catch (error) {
       // The destination has already done its own retries.
       if (isBackupError(error)) throw error;
@@ -112,8 +112,22 @@ export async function save(
   }
 }
 
-const mayLackKey = ({ key, settings }: Pick<SaveOptions, 'key' | 'settings'>): boolean =>
-  key === undefined && settings?.allowsUnencrypted !== true;
+/**
+ * Returns the marks for the new backup.
+ * @throws BackupError Key, Destination
+ */
+async function obeyPolicy(
+  destination: Destination,
+  owner: ClusterAccess,
+  catalog: Catalog,
+  { key, note, marks, ...options }: SaveOptions,
+): Promise<NonNullable<SaveOptions['marks']>> {
+  const settings = options.settings ?? DEFAULT_SETTINGS;
+  const place = { destination, owner, note };
+  await requireKeys(place, catalog, { ...settings, key, isSafetyBackup: isSafetyBackup(options) });
+  const hasDefaultRetention = await hasOnlyDefaults(place, settings);
+  return { ...marks, ...(hasDefaultRetention && { hasDefaultRetention }) };
+}
 
 async function membersWith(
   client: Client,
@@ -144,8 +158,9 @@ export async function importSnapshot(
   options: Omit<SaveOptions, 'reason'>,
 ): Promise<Manifest> {
   await destination.prepare();
-  if (mayLackKey(options))
-    rejectIfEncrypted((await loadCatalogIfAllowed(destination)).backups, access, destination.label);
+  const catalog = await loadCatalogIfAllowed(destination);
+  const reason = 'imported';
+  const marks = await obeyPolicy(destination, access, catalog, { ...options, reason });
   const stored = await upload(snapshot, destination, { ...options, now: new Date() });
   const copy = readSnapshot(destination, stored, options.key);
   return withTemporaryMember(copy, async ({ client, endpoint }) => {
@@ -157,7 +172,7 @@ export async function importSnapshot(
         `${stored.data.object} was pruned during the import. Import it again`,
       );
     const found = { ...stored, content, newestRevision: content.revision };
-    return publish(found, member!, access, destination, { ...options, reason: 'imported' });
+    return publish(found, member!, access, destination, { ...options, marks, reason });
   });
 }
 

@@ -13,11 +13,17 @@ export interface BackupSettings {
   readonly owner: Owner | undefined;
   /** The last key of the last file encrypts, and all keys decrypt. Empty without encryption. */
   readonly keyFiles: readonly string[];
-  /** Without a key, a backup may follow an encrypted one. */
+  /** Without a key, ends the encryption that the destination's policy requires. */
   readonly allowsUnencrypted?: boolean;
+  /** The key files may lack these keys, although backups still need them. */
+  readonly retiredKeyIds?: readonly string[];
   /** Applies to new backups. Reading a backup detects its compression. */
   readonly compression: Compression;
   readonly retention: Retention;
+  /** The values that may shorten the destination's retention or recovery window. */
+  readonly explicit: readonly ('count' | 'days' | 'window')[];
+  /** The cluster's configuration names this destination. */
+  readonly isConfigured: boolean;
   /** Whether new backups are restored into a temporary member. */
   readonly verifies: boolean;
   /** Backups are deleted before their retention ends if the next one would not fit. */
@@ -35,11 +41,15 @@ export interface OtherDestination {
   readonly statusConfigMap: ObjectName;
 }
 
+export const DEFAULT_WINDOW = '7d';
+
 export const DEFAULT_SETTINGS: Omit<BackupSettings, 'url'> = {
   owner: undefined,
   keyFiles: [],
   compression: 'none',
   retention: { count: 28, days: 7 },
+  explicit: [],
+  isConfigured: false,
   verifies: true,
   prunesWhenFull: false,
   statusFile: 'backup-status.json',

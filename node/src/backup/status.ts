@@ -32,6 +32,7 @@ export interface RunResult {
   readonly destination: string;
   readonly error?: string;
   readonly warning?: string;
+  readonly hasEvicted?: boolean;
   readonly notPrunedBecause?: string | undefined;
 }
 
@@ -52,6 +53,7 @@ export function statusAfter(previous: Before, result: RunResult, now: Date): Bac
     lastError: error,
     lastErrorAt: error === '' ? (before?.lastErrorAt ?? null) : at,
     lastWarning: warning,
+    lastEvictionAt: result.hasEvicted ? at : before?.lastEvictionAt,
     notPrunedBecause: backups ? result.notPrunedBecause : before?.notPrunedBecause,
     replaces: (newestOfCluster(backups ?? [], now) ?? before)?.replaces,
     destination,

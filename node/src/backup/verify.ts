@@ -34,30 +34,15 @@ export interface VerifyOptions {
 export async function verify(
   destination: Destination,
   manifest: Manifest,
-  { key, source, receipt, signal }: VerifyOptions = {},
+  options: VerifyOptions = {},
 ): Promise<Manifest> {
-  const startedMs = performance.now();
   try {
-    const snapshot = receipt?.has(manifest.data.object)
-      ? readBack(destination, manifest, key, receipt)
-      : readSnapshot(destination, manifest, key);
-    const { held, comparedWithSource } = await withTemporaryMember(snapshot, async (member) => {
-      const held = await compare(member, manifest);
-      const compared = source !== undefined && (await compareWithSource(source, manifest, held));
-      await assertWritable(member);
-      return { held, comparedWithSource: compared };
-    });
-    const verified: Verified = {
-      ...held,
-      at: new Date().toISOString(),
-      tookMs: Math.round(performance.now() - startedMs),
-      comparedWithSource,
-    };
+    const verified = await examine(destination, manifest, options);
     return await updateManifest(destination, { ...manifest, verified, failed: null });
   } catch (error) {
     const isBad = isBackupError(error, 'Damaged') || isBackupError(error, 'NotFound');
     if (!isBad) throw error;
-    if (signal?.aborted === true) {
+    if (options.signal?.aborted === true) {
       throw new BackupError('Member', 'the verification was interrupted', { cause: error });
     }
     const failed = { at: new Date().toISOString(), reason: messageOf(error) };
@@ -73,6 +58,29 @@ export async function verify(
     const message = `${manifest.name} failed verification: ${messageOf(error)}${unmarked}`;
     throw new BackupError('Damaged', message, { cause: error });
   }
+}
+
+/**
+ * Verifies a backup without writing to the destination.
+ * @throws BackupError Damaged or NotFound if the backup is bad
+ */
+export async function examine(
+  destination: Destination,
+  manifest: Manifest,
+  { key, source, receipt }: VerifyOptions,
+): Promise<Verified> {
+  const startedMs = performance.now();
+  const snapshot = receipt?.has(manifest.data.object)
+    ? readBack(destination, manifest, key, receipt)
+    : readSnapshot(destination, manifest, key);
+  const { held, comparedWithSource } = await withTemporaryMember(snapshot, async (member) => {
+    const held = await compare(member, manifest);
+    const compared = source !== undefined && (await compareWithSource(source, manifest, held));
+    await assertWritable(member);
+    return { held, comparedWithSource: compared };
+  });
+  const tookMs = Math.round(performance.now() - startedMs);
+  return { ...held, at: new Date().toISOString(), tookMs, comparedWithSource };
 }
 
 /**

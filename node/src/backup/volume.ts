@@ -39,13 +39,13 @@ export interface VolumeOptions extends Pick<Shortage, 'owner' | 'restoring'> {
   readonly key: SealingKey | undefined;
   /** Reads the whole snapshot, so it is called only if an uncompressed one would not fit. */
   readonly measureCompressed?: (() => Promise<number>) | undefined;
+  /** Called when `reserve` has deleted a backup. */
+  readonly onEviction?: () => void;
   readonly note: (line: string) => void;
 }
 
 /** The space for one new backup. Does nothing in a bucket. All methods throw BackupError. */
 export class BackupVolume {
-  /** Whether `reserve` has deleted a backup. */
-  hasEvicted = false;
   private readonly destination: Destination;
   private readonly options: VolumeOptions;
   private compressedBytes: number | undefined;
@@ -72,7 +72,7 @@ export class BackupVolume {
     if (shortfall !== undefined) this.problem = await this.tooSmall(neededBytes, shortfall);
     for (const backup of deleted) {
       await removeBackup(this.destination, backup);
-      this.hasEvicted = true;
+      this.options.onEviction?.();
       this.options.note(`deleted ${backup.name}: ${VOLUME_FULL}`);
     }
   }

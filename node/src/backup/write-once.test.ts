@@ -6,7 +6,7 @@ import { copyDelay } from './copy-backoff.ts';
 import { updateManifest } from './manifest-store.ts';
 import type { Manifest } from './manifest.ts';
 import { prune } from './prune.ts';
-import { VERIFIED, manifestAt } from './testing/manifests.ts';
+import { explicitly, VERIFIED, manifestAt } from './testing/manifests.ts';
 import { MemoryDestination } from './testing/memory-destination.ts';
 
 const FAILED = { verified: null, failed: { at: '', reason: 'the hash differs' } };
@@ -46,11 +46,12 @@ test('pruning keeps a locked backup whole, and deletes all of it later', async (
   const destination = locked();
   for (const day of [1, 2]) await addVerified(destination, day);
   const retention = { count: 1, days: 0 };
-  expect(await prune(destination, retention)).toMatchObject({ deleted: [], locked: 1 });
-  expect(destination.objects.size).toBe(6);
+  expect(await prune(destination, explicitly(retention))).toMatchObject({ deleted: [], locked: 1 });
+  const backupObjects = () => [...destination.objects.keys()].filter((name) => /^\d/.test(name));
+  expect(backupObjects()).toHaveLength(6);
   destination.lockMs = 0;
-  expect(await prune(destination, retention)).toMatchObject({ locked: 0 });
-  expect(destination.objects.size).toBe(3);
+  expect(await prune(destination, explicitly(retention))).toMatchObject({ locked: 0 });
+  expect(backupObjects()).toHaveLength(3);
 });
 
 test('a locked bootstrap marker outlives its expiry as a copy', async () => {

@@ -6,6 +6,7 @@ import {
   runArchiver,
   takeBaseBackup,
 } from '../backup/index.ts';
+import { DEFAULT_WINDOW } from '../backup/settings.ts';
 import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import { CLUSTER_REFERENCE, printable } from '../base/index.ts';
 import { Client } from '../client/index.ts';
@@ -14,10 +15,10 @@ import type { KitFile } from '../kubernetes/index.ts';
 import { durationMs } from '../server-flags/duration.ts';
 import { accessOf, kitFile } from './backup/cluster.ts';
 import {
-  ALLOW_UNENCRYPTED,
+  ALLOW_SHORTER_RETENTION,
   CLUSTER_FLAGS,
   COMPRESSION,
-  KEY_FILE,
+  ENCRYPTION_FLAGS,
   destinationArgument,
 } from './backup/flags.ts';
 import { kitStatus } from './backup/kit-status.ts';
@@ -38,14 +39,18 @@ const STOP_TIMEOUT_MS = 20_000;
 
 const FLAGS = [
   durationFlag('interval', '1s', 'Time between uploads; about this much is lost in a disaster.'),
-  durationFlag('window', '7d', 'Keep every point of this period restorable; 0 keeps everything.'),
+  durationFlag(
+    'window',
+    DEFAULT_WINDOW,
+    'Keep every point of this period restorable; 0 keeps everything.',
+  ),
+  ALLOW_SHORTER_RETENTION,
   durationFlag('base-interval', '24h', 'Take a new base backup after this time.'),
   intFlag('base-entries', '1000000', 'Take a new base backup after this many log entries.'),
   durationFlag('hold', '1h', 'How long members keep the log after the archiver has stopped.'),
   boolFlag('skip-verify', 'Do not restore base backups into a temporary member.'),
   COMPRESSION,
-  KEY_FILE,
-  ALLOW_UNENCRYPTED,
+  ...ENCRYPTION_FLAGS,
   textFlag(
     'step-down-for',
     '',
@@ -101,8 +106,6 @@ async function archive(given: string, flags: Flags, kit: KitFile | undefined): P
     baseEntries: flags.number('base-entries'),
     stepDownFor: successorOf(flags),
     holdMs: periodMs(flags, 'hold', '1m'),
-    // On Kubernetes, the key can be absent only because the configuration has none.
-    allowsUnencrypted: flags.bool('allow-unencrypted') || kit !== undefined,
   };
   if (settings.baseEntries < 100) throw new UsageError('--base-entries must be at least 100');
   const backup = await settingsOf(given, flags, kit, 'named-only');

@@ -21,9 +21,9 @@ import { CHANGES_FLAGS, printChanges } from './backup/changes.ts';
 import { selectedKit } from './backup/cluster.ts';
 import { runExport } from './backup/export.ts';
 import {
-  ALLOW_UNENCRYPTED,
   CLUSTER_FLAGS,
   COMPRESSION,
+  ENCRYPTION_FLAGS,
   KEY_FILE,
   RETENTION_FLAGS,
   SECONDARY,
@@ -45,8 +45,7 @@ import { note } from '../terminal/progress.ts';
 const DESTINATION = '[destination]';
 
 const RUN_FLAGS = [
-  KEY_FILE,
-  ALLOW_UNENCRYPTED,
+  ...ENCRYPTION_FLAGS,
   COMPRESSION,
   ...RETENTION_FLAGS,
   boolFlag('skip-verify', 'Do not verify the backup by restoring it into a temporary member.'),
@@ -69,8 +68,7 @@ const COMMANDS: readonly Command[] = [
       "binnacle backup save 's3://backups/prod?region=eu-west-1' --encryption-key-file backup.key",
     ],
     flags: [
-      KEY_FILE,
-      ALLOW_UNENCRYPTED,
+      ...ENCRYPTION_FLAGS,
       COMPRESSION,
       textFlag(
         'snapshot-file',
@@ -170,7 +168,7 @@ const COMMANDS: readonly Command[] = [
         line: 'binnacle backup export --prefix /config/',
       },
       {
-        caption: 'Export from the newest verified backup',
+        caption: 'Export from the newest backup',
         line: 'binnacle backup export /var/backups/binnacle --output keys.ndjson',
       },
     ],
@@ -272,10 +270,9 @@ function newestOfEachCluster(catalog: Catalog, owner: Owner | undefined): Manife
 async function runPrune(settings: BackupSettings, flags: Flags): Promise<void> {
   using destination = await openWatched(settings.url);
   const dryRun = flags.bool('dry-run');
-  const { owner, retention } = settings;
   const obstacle = await whyNotDelete(destination, settings);
   if (obstacle !== undefined) throw new Error(`cannot delete backups: ${obstacle}`);
-  const pruned = await prune(destination, retention, { owner, dryRun });
+  const pruned = await prune(destination, settings, { owner: settings.owner, dryRun, note });
   const verb = dryRun ? 'would delete' : 'deleted';
   for (const { name, data } of pruned.deleted) {
     process.stdout.write(`${verb} ${name} (${sizeText(data.bytes)})\n`);
@@ -284,6 +281,7 @@ async function runPrune(settings: BackupSettings, flags: Flags): Promise<void> {
   process.stdout.write(
     `${verb} ${pruned.deleted.length} backups and ${pruned.leftovers} incomplete uploads; ${length} backups are kept\n`,
   );
+  for (const line of pruned.advice) note(line);
   for (const name of pruned.shared)
     note(
       `the backups of ${name} are not pruned, because several clusters have used that name. 'binnacle backup run' prunes those of its own cluster`,

@@ -13,10 +13,9 @@ import {
 } from './backup/archive-flags.ts';
 import { selectedKit } from './backup/cluster.ts';
 import {
-  ALLOW_UNENCRYPTED,
   CLUSTER_FLAGS,
   COMPRESSION,
-  KEY_FILE,
+  ENCRYPTION_FLAGS,
   SECONDARY,
   choiceOf,
 } from './backup/flags.ts';
@@ -46,34 +45,33 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
   SECONDARY,
   boolFlag(
     'latest',
-    'Restore the latest archived point or, without an archive, the newest verified backup. This is the default.',
+    'Restore the latest archived point or, without an archive, the newest intact backup. This is the default.',
   ),
   textFlag('name', '', 'Restore the backup with this name, without replaying the archive.'),
   textFlag(
     'time',
     '',
-    'Restore the state at this time, such as 2026-11-21T07:00:00Z, or this long ago, such as 10m. Without an archive, use the newest verified backup at or before it.',
+    'Restore the state at this time, such as 2026-11-21T07:00:00Z, or this long ago, such as 10m. Without an archive, use the newest intact backup at or before it.',
   ),
   intFlag(
     'revision',
     '',
-    'Restore the state at this revision. Without an archive, use the newest verified backup at or below it.',
+    'Restore the state at this revision. Without an archive, use the newest intact backup at or below it.',
   ),
   boolFlag(
     'undo',
-    'Undo the last restore of the whole cluster, by restoring its safety backup. Implies --in-place.',
+    'Undo the last restore that took a safety backup. With --name, undo the restore of selected keys that took that one.',
   ),
   TIMELINE,
   SOURCE_CLUSTER,
   boolFlag(
     'allow-unverified',
-    'Also consider backups that have not been verified, and accept a replay whose revisions differ from the archived ones.',
+    'Use an unverified backup without verifying it first, and accept a replay whose revisions differ from the archived ones.',
   ),
   ...SELECTION_FLAGS,
   ...POLICY_FLAGS,
   COMPRESSION,
-  KEY_FILE,
-  ALLOW_UNENCRYPTED,
+  ...ENCRYPTION_FLAGS,
   intFlag(
     'bump-revision',
     DEFAULT_BUMP,

@@ -64,11 +64,11 @@ export const encryption = section({
     ),
 });
 
-const duration = (regex: RegExp, what: string) =>
+const matching = (regex: RegExp, what: string) =>
   text(what).regex(regex, { error: `must be ${what}` });
 
 const archive = section({
-  interval: duration(
+  interval: matching(
     /^([1-9]\d{2,3}ms|([1-9]|[1-5]\d|60)s)$/,
     'a duration from 100ms to 60s, such as 500ms or 1s',
   )
@@ -76,7 +76,7 @@ const archive = section({
     .describe(
       'How often new writes are uploaded. A disaster can lose the writes of one interval plus the upload time.',
     ),
-  recoveryWindow: duration(/^[1-9]\d{0,3}[hd]$/, 'a number of hours or days, such as 36h or 7d')
+  recoveryWindow: matching(/^[1-9]\d{0,3}[hd]$/, 'a number of hours or days, such as 36h or 7d')
     .default('7d')
     .describe('How far back any point in time can be restored.'),
 });
@@ -159,6 +159,22 @@ export const backup = section({
   archive: archive.prefault({}).describe('Settings for continuous: true.'),
   retention: retention.prefault({}).describe('Retention policy.'),
   encryption: encryption.prefault({}).describe('Client-side encryption.'),
+  allowShorterRetention: flag()
+    .optional()
+    .describe(
+      'Let default values shorten the retention and the recovery window that a destination has recorded. Other values always do. Unset it after the next backup.',
+    ),
+  allowUnencrypted: flag()
+    .optional()
+    .describe(
+      'Without a key, stop encrypting at a destination whose backups are encrypted. Unset it after the next backup.',
+    ),
+  retiredKeys: z
+    .array(matching(/^[0-9a-f]{16}$/, 'a key ID, as `backup list` shows it'), {
+      error: 'must be a list of key IDs',
+    })
+    .optional()
+    .describe('IDs of keys that the key file may lack, although backups still need them.'),
   compression: choice('Compression', ['none', 'zstd'])
     .default('none')
     .describe('Compress new backups, before any encryption.'),

@@ -92,12 +92,16 @@ function backupOf(settings: JobSettings): KitBackup {
 
 function secondaryBackupOf(settings: JobSettings): NonNullable<KitFile['secondaryBackup']> {
   const { destination, encryption, compression, ...others } = secondaryOf(settings.backup);
+  const { allowShorterRetention, allowUnencrypted, retiredKeys } = settings.backup;
   return {
     ...others,
     destination: destinationOf(destination, clusterOf(settings), SECONDARY_VOLUME_PATH),
     encryptionKeyFile: keyFileOf(encryption, SECONDARY_KEY_DIR),
     ...(compression !== 'none' && { compression }),
     verify: settings.backup.verify,
+    ...(allowShorterRetention && { allowShorterRetention }),
+    ...(allowUnencrypted && { allowUnencrypted }),
+    ...(retiredKeys && { retiredKeys }),
   };
 }
 

@@ -5,7 +5,8 @@ import { restartWarnings } from './tls.ts';
 
 test('every key of the table exists', () => {
   // tls.pinIssuer has no fixed default.
-  const defaults = clusterSchema.parse({ tls: { pinIssuer: false } });
+  const backup = { allowShorterRetention: false, allowUnencrypted: false, retiredKeys: [] };
+  const defaults = clusterSchema.parse({ tls: { pinIssuer: false }, backup });
   const keys = NO_EFFECT.flatMap((rule) => [...rule.keys, ...Object.keys(rule.when)]);
   expect(keys.filter((key) => valueAt(defaults, key) === undefined)).toEqual([]);
 });

@@ -24,7 +24,7 @@ const RESTORE_OPTIONS: readonly FlagSpec[] = [
     'disable-auth',
     'Disable authentication if it was disabled at the restored point. By default, it stays enabled.',
   ),
-  boolFlag('allow-unverified', 'Also consider backups that were never verified.'),
+  boolFlag('allow-unverified', 'Use an unverified backup without verifying it first.'),
   SECONDARY,
   textFlag('from', '', 'Restore from this directory or bucket URL instead of backup.destination.'),
   textFlag(
@@ -45,10 +45,7 @@ const RESTORE_OPTIONS: readonly FlagSpec[] = [
   ),
 ];
 
-const UNDO = boolFlag(
-  'undo',
-  'Undo the last restore of the whole cluster, by restoring its safety backup.',
-);
+const UNDO = boolFlag('undo', 'Undo the last restore that took a safety backup.');
 
 export const LEAF_ONLY = boolFlag('leaf-only', 'Rotate the leaf certificates and keep the CA.');
 

@@ -70,7 +70,7 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
           line: 'kubectl binnacle restore -n db --plan',
         },
         {
-          caption: 'Undo the last restore of the whole cluster',
+          caption: 'Undo the last restore',
           line: 'kubectl binnacle restore -n db --undo',
         },
         {

@@ -50,7 +50,14 @@ interface KitStorage extends Metadata {
   readonly class?: string;
 }
 
-export interface KitBackup {
+/** What may loosen the policy that the destination has recorded. */
+export interface KitLoosening {
+  readonly allowShorterRetention?: boolean | undefined;
+  readonly allowUnencrypted?: boolean | undefined;
+  readonly retiredKeys?: readonly string[] | undefined;
+}
+
+export interface KitBackup extends KitLoosening {
   readonly destination: KitDestination;
   readonly retention: { readonly count: number; readonly days: number };
   /** '' disables client-side encryption. */

@@ -60,13 +60,16 @@ export class Archiver {
 
   /** Starts, restarts or stops the process to match the configuration. */
   async configure(config: ClusterConfig): Promise<void> {
-    const { continuous, archive, compression } = config.backup;
+    const { continuous, archive, compression, retiredKeys = [] } = config.backup;
     const { stepDownFor } = config.standby;
     const location = ownLocation(this.paths, config);
     const settings = [
       `--interval=${archive.interval}`,
       `--window=${archive.recoveryWindow}`,
       `--compression=${compression}`,
+      ...(config.backup.allowShorterRetention ? ['--allow-shorter-retention'] : []),
+      ...(config.backup.allowUnencrypted ? ['--allow-unencrypted'] : []),
+      ...retiredKeys.map((id) => `--retire-key=${id}`),
       ...(stepDownFor === '' ? [] : [`--step-down-for=${stepDownFor}`]),
     ];
     const args = continuous ? ['archive', location.url, ...settings, ...keyFlags(location)] : [];

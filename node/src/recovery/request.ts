@@ -51,10 +51,14 @@ export interface NewClusterTarget extends NewCluster {
   readonly login: Login | undefined;
 }
 
-export interface PrefixTarget {
+export interface PrefixTarget extends Pick<
+  InPlaceTarget,
+  'access' | 'kit' | 'settings' | 'takesSafetyBackup'
+> {
   readonly kind: 'prefix';
-  readonly access: ClusterAccess;
   readonly selection: KeySelection;
+  /** In an undo, the only keys of the selection that are restored (latin1). */
+  readonly undoneKeys?: ReadonlySet<string>;
   readonly policy: WritePolicy;
   /** Otherwise a conflict fails the restore. */
   readonly isConflictPolicyChosen: boolean;
@@ -115,6 +119,8 @@ export type Plan = PointAndState &
         readonly needsChoice: boolean;
         /** Keys with an expired lease would be written, and there is no policy for them. */
         readonly needsLeaseChoice: boolean;
+        /** The destination of the safety backup, if one is taken. */
+        readonly safety: string | undefined;
       }
   );
 

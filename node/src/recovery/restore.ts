@@ -17,8 +17,9 @@ import { restoreOverCluster } from './in-place/over-cluster.ts';
 import { restoreNewCluster } from './new-cluster/new-cluster.ts';
 import { findRestorePoint, scopeOf, type RestorePoint } from './point-in-time/restore-point.ts';
 import { findUndoPoint } from './point-in-time/undo.ts';
-import { rejectSkippedWrites } from './point-in-time/unverified.ts';
+import { verifiedPoint } from './point-in-time/unverified.ts';
 import { restorePrefix } from './prefix/restore-prefix.ts';
+import { findKeysUndo } from './prefix/undo.ts';
 import type { Operator, Outcome, RestoreRequest } from './request.ts';
 
 const ORIGIN_TIMEOUT_MS = 1_000;
@@ -28,6 +29,15 @@ export async function restore(request: RestoreRequest, operator: Operator): Prom
   const { source, choice, target, isPlanOnly } = request;
   if (target.kind !== 'new-cluster') await requireServing(target.access);
   const catalog = await loadArchive(source.destination, scopeOf(choice));
+  if (target.kind === 'in-place' && target.isUndo) {
+    const undo = await findKeysUndo(source, catalog, target, choice.name);
+    if (undo !== undefined)
+      return restorePrefix(
+        { source, catalog, point: undo.point, isPlanOnly, operator },
+        undo.target,
+        choice,
+      );
+  }
   const owner = choice.owner ?? defaultOwner(request, catalog);
   const owned = { ...choice, owner, running: await runningCluster(request, catalog, owner) };
   const point = await selectPoint({ ...request, choice: owned }, catalog);
@@ -69,9 +79,9 @@ async function selectPoint(
 ): Promise<RestorePoint> {
   const { source, choice, target } = request;
   if (target.kind === 'in-place' && target.isUndo) return findUndoPoint(source, catalog, target);
-  const point = await findRestorePoint(source, catalog, choice);
-  // A restore of selected keys changes no newer value unless it is told to.
-  if (target.kind !== 'prefix') rejectSkippedWrites(catalog, choice, point);
+  const point = await verifiedPoint(source, catalog, choice, (known) =>
+    findRestorePoint(source, known, choice),
+  );
   const other = newerUnderOtherName(catalog, choice, point.backup);
   if (other === undefined || other.content.revision <= point.revision) return point;
   const warning = `the newer backup ${other.name} has this cluster's ID, but was saved under the name ${ownerText(other.cluster)}, and is not used. Select it with --name`;

@@ -27,6 +27,7 @@ export function observeBackup(file: string): BackupObservation | undefined {
       lastVerified: status.lastVerified ?? undefined,
       replaces: status.replaces,
       notPrunedBecause: status.notPrunedBecause,
+      lastEvictionMs: Date.parse(status.lastEvictionAt ?? '') || undefined,
       maxAgeHours: status.maxAgeHours,
     };
   } catch (error) {
@@ -57,6 +58,7 @@ export function backupFindings(seen: Observation): Finding[] {
     ...scheduleFindings('secondary backup', seen.secondaryBackup, seen.nowMs),
     ...pruningFindings('backup', seen.backup),
     ...pruningFindings('secondary backup', seen.secondaryBackup),
+    ...evictionFindings(seen),
     ...secondaryFindings(seen),
   ];
 }
@@ -74,6 +76,18 @@ function pruningFindings(
       severity: 'warning',
       what: `old ${kind}s are not deleted: ${problem}`,
       advice: [...fix, again].join('. '),
+    },
+  ];
+}
+
+function evictionFindings({ backup, nowMs }: Observation): Finding[] {
+  if (nowMs - (backup?.lastEvictionMs ?? -Infinity) >= BACKUP_DUE_HOURS * HOUR_MS) return [];
+  return [
+    {
+      severity: 'warning',
+      what: 'the backup volume is full, so backups are deleted before their retention ends',
+      advice:
+        'raise backup.destination.volume.size, or lower backup.retention; see docs/alerts/backup-volume-full.md',
     },
   ];
 }

@@ -80,6 +80,7 @@ export interface BackupObservation {
   readonly damage?: string;
   readonly lastVerified?: { readonly name: string; readonly revision: number } | undefined;
   readonly replaces?: string | undefined;
+  readonly lastEvictionMs?: number | undefined;
   readonly notPrunedBecause?: string | undefined;
   /** The age at which the newest backup is overdue, if the status has it. */
   readonly maxAgeHours?: number | undefined;

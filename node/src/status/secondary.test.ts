@@ -29,6 +29,13 @@ test('a failing or overdue secondary is reported although the first destination 
   ]);
 });
 
+test('a full volume is reported for two days after it has evicted a backup', () => {
+  const after = (days: number) =>
+    backupFindings(seen({ backup: { ...FRESH, lastEvictionMs: NOW_MS - days * DAY_MS } }));
+  expect(after(1)).toMatchObject([{ what: expect.stringContaining('volume is full') }]);
+  expect(after(2)).toEqual([]);
+});
+
 test('a restore is reported until a secondary backup follows it', () => {
   const restored = 1_000_000_100;
   const warning = [expect.stringContaining('restored after its last secondary backup')];

@@ -29,6 +29,8 @@ export interface BackupStatus {
   readonly lastErrorAt: string | null;
   /** A problem in the last run that did not prevent the backup, or ''. */
   readonly lastWarning: string;
+  /** When a full volume last made a run delete a backup before its retention ended. */
+  readonly lastEvictionAt?: string | undefined;
   /** The last backup of an earlier cluster, whose data this one lacks. */
   readonly replaces?: string | undefined;
   /** Number of this cluster's complete backups at the destination. */
@@ -68,6 +70,7 @@ export const storedBackupStatus: z.ZodType<Partial<BackupStatus>> = z.looseObjec
   lastError: text,
   lastErrorAt: time,
   lastWarning: text,
+  lastEvictionAt: text,
   replaces: text,
   backups: count,
   verifiedBackups: count,

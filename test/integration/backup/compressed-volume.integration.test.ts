@@ -14,6 +14,7 @@ test('only as many backups are deleted as the compressed one needs', options, as
   await succeed('backup', 'run');
   expect(stored()).toEqual([...newer, expect.any(String)]);
   expect(pod.status('status.json')?.lastWarning).toContain('deleted early');
+  expect(pod.status('status.json')?.lastEvictionAt).toBe(pod.status('status.json')?.lastRunAt);
   const restore = ['restore', '--in-place', '--source-cluster=binnacle', '--plan'];
   expect(await succeed(...restore)).toContain('deleted to make space for the safety backup');
 

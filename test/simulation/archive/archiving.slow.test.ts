@@ -4,6 +4,7 @@ import { loadArchive } from '../../../node/src/backup/archive/catalog.ts';
 import { latestTimeline } from '../../../node/src/backup/archive/history.ts';
 import { acceptNewCluster } from '../../../node/src/backup/identify.ts';
 import { coverageOf, prune } from '../../../node/src/backup/index.ts';
+import { explicitly } from '../../../node/src/backup/testing/manifests.ts';
 import { present, utf8FromText } from '../../../node/src/base/index.ts';
 import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
 import { Checks } from '../checks/checks.ts';
@@ -283,7 +284,7 @@ story(
     s.archiving.hosts[0]?.clock.jump(365 * 24 * 60 * MINUTE_MS);
     await s.put(20, { pauseMs: 1_000 });
     await s.wait(5_000);
-    await prune(store, { count: 1, days: 0 }, { now: new Date('2030-01-01') });
+    await prune(store, explicitly({ count: 1, days: 0 }), { now: new Date('2030-01-01') });
     const [timeline] = await s.timelines();
     const { from, to } = present(timeline?.ranges[0], 'there is a range');
     expect(to.timeMs - from.timeMs).toBeGreaterThan(MINUTE_MS);

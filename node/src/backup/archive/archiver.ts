@@ -132,6 +132,7 @@ export class Archiver {
       this.hasAttached = true;
       this.reported = '';
     }
+    await this.context.policy?.admit();
     return this.writer;
   }
 

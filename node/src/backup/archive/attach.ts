@@ -2,8 +2,7 @@
 // timestamp entry is in the cluster's log. Cluster id, term and index prove nothing: restores and
 // recoveries reuse them.
 import { formatId, hexFromBytes } from '../../base/index.ts';
-import { BackupError, isBackupError } from '../errors.ts';
-import { rejectIfEncrypted } from '../keep-encrypted.ts';
+import { isBackupError } from '../errors.ts';
 import { ownerText } from '../owner.ts';
 import { loadArchive, type ArchiveCatalog } from './catalog.ts';
 import { pointIn, timeText, type ArchiveContext } from './context.ts';
@@ -32,7 +31,7 @@ export function ownTimelines({ timelines }: ArchiveCatalog, { owner }: ArchiveCo
 
 /**
  * @param abandoned a timeline that must not be continued
- * @throws BackupError Key if the archive is encrypted and there is no key
+ * @throws BackupError Key if the destination's policy rejects the archiver's keys
  */
 export async function attach(context: ArchiveContext, abandoned?: string): Promise<Timeline> {
   const { destination, source, note } = context;
@@ -57,16 +56,18 @@ export async function attach(context: ArchiveContext, abandoned?: string): Promi
       const found =
         timeline.id === abandoned || !isEndKnown ? 'purged' : await source.read(tail, 1);
       if (typeof found !== 'string' && !(await dropsEncryption(context, timeline))) {
+        await context.policy?.admit();
         note(`continuing timeline ${timeline.id} from ${timeText(tail.timeMs)}`);
         return timeline;
       }
       discontinuities.set(timeline, typeof found === 'string' ? found : 'purged');
       if (found !== 'diverged') purged ??= timeline;
     }
+    // A standby may share the name and the destination of its source, and must not set its policy.
+    await source.reach();
+    await context.policy?.admit();
     if (own.length > 0 && (await dropsEncryption(context, own.at(-1)!)))
       note('warning: there is no encryption key, so the new timeline is not encrypted');
-    if (own.length === 0 && !context.settings.allowsUnencrypted && !(await context.key()))
-      rejectIfEncrypted(catalog.backups, context.owner, context.destination.label);
     return begin(context, catalog, discontinuities);
   }
 }
@@ -91,20 +92,12 @@ async function tornEnd(
   }
 }
 
-/**
- * Whether the archiver has no key for an encrypted timeline.
- * @throws BackupError Key unless that is intended
- */
+/** Whether the archiver has no key for an encrypted timeline. */
 async function dropsEncryption(context: ArchiveContext, timeline: Timeline): Promise<boolean> {
   const keyId =
     timeline.all.findLast((segment) => segment.keyId)?.keyId ??
     timeline.bases.at(-1)?.encryption?.keyId;
-  if (keyId === undefined || (await context.key()) !== undefined) return false;
-  if (context.settings.allowsUnencrypted === true) return true;
-  throw new BackupError(
-    'Key',
-    `cannot archive without a key: timeline ${timeline.id} at ${context.destination.label} is encrypted with key ${keyId}. Specify --encryption-key-file, or start an unencrypted timeline with --allow-unencrypted`,
-  );
+  return keyId !== undefined && (await context.key()) === undefined;
 }
 
 async function begin(

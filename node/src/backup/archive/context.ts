@@ -21,8 +21,6 @@ export interface ArchiveSettings {
   readonly baseEntries: number;
   /** How long members keep archiving on without a report. */
   readonly holdMs: number;
-  /** Without a key, starts a new timeline after an encrypted one instead of failing. */
-  readonly allowsUnencrypted?: boolean;
   /**
    * Checks read objects again although their size and time are unchanged. A bucket protects them
    * with its own checksums.
@@ -34,7 +32,20 @@ export interface ArchiveSettings {
   readonly mergeCount: number;
 }
 
+/** The policy that the destination has for the cluster. */
+export interface ArchivePolicy {
+  /**
+   * Called before anything is written.
+   * @throws BackupError Key if the archiver's keys would loosen the policy
+   */
+  admit(): Promise<void>;
+  /** Replaces that of the settings when the archive is pruned. */
+  windowMs(): Promise<number>;
+}
+
 export interface ArchiveContext {
+  /** Without one, the settings apply as they are. */
+  readonly policy?: ArchivePolicy;
   readonly settings: ArchiveSettings;
   readonly owner: Owner;
   readonly clock: Clock;

@@ -38,7 +38,8 @@ export async function pruneArchive(
   id: string,
   tail: Point,
 ): Promise<boolean> {
-  const { destination, settings, clock, note } = context;
+  const { destination, clock, note } = context;
+  const windowMs = (await context.policy?.windowMs()) ?? context.settings.windowMs;
   const all = await loadArchive(destination);
   const current = ownTimelines(all, context).find((timeline) => timeline.id === id);
   const base = current && baseFor(current, tail.index);
@@ -56,14 +57,14 @@ export async function pruneArchive(
   const { backups, storedAtMs } = catalog;
   const nowMs = clock.wallMs();
   let count = 0;
-  for (const expiry of expiriesOf({ timelines, backups, storedAtMs, current, nowMs, ...settings }))
+  for (const expiry of expiriesOf({ timelines, backups, storedAtMs, current, nowMs, windowMs }))
     count += await expire(destination, expiry);
   if (count > 0) note(`deleted ${count} objects that are no longer needed`);
   for (const timeline of timelines)
     await removeAll(destination, replacedObjects(context, timeline, nowMs - LEFTOVER_AGE_MS));
   // As for the window, a clock that is ahead must not make anything look old.
   const agreedMs = Math.min(nowMs, current.segments.at(-1)?.modifiedAtMs ?? 0);
-  const cutoffMs = agreedMs - Math.max(settings.windowMs || Infinity, LEFTOVER_AGE_MS);
+  const cutoffMs = agreedMs - Math.max(windowMs || Infinity, LEFTOVER_AGE_MS);
   for (const backup of backups) {
     const isUnlinked = backup.reason === 'archive' && backup.archive === undefined;
     // A timeline with another cluster ID may be the only copy of that cluster's data.

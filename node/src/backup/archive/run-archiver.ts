@@ -6,7 +6,6 @@ import { OriginResponse } from '../../wire/gen/archive.ts';
 import { realWorld } from '../../platform/index.ts';
 import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
 import type { Destination } from '../destinations/destination.ts';
-import type { SealingKey } from '../encryption.ts';
 import { serviceOf } from '../destinations/urls.ts';
 import { loadCatalog } from '../catalog.ts';
 import { copyDelay } from '../copy-backoff.ts';
@@ -19,6 +18,7 @@ import { recordVerified, type StatusSink } from '../status.ts';
 import { verify } from '../verify.ts';
 import { Archiver } from './archiver.ts';
 import type { ArchiveSettings } from './context.ts';
+import { PolicyGuard } from './guard.ts';
 import { ClusterSource, type MemberLink } from './source.ts';
 import type { BaseBackup } from './timeline.ts';
 
@@ -26,7 +26,6 @@ import type { BaseBackup } from './timeline.ts';
 const SURVEY_TIMEOUT_MS = 1_000;
 const CALL_TIMEOUT_MS = 5_000;
 const ACCESS_RELOAD_MS = 2_000;
-const KEY_RELOAD_MS = 10_000;
 const MERGE_COUNT = 300;
 
 export interface ArchiverOptions {
@@ -65,8 +64,12 @@ async function withArchiver<T>(
 ): Promise<T> {
   const { destination, note, signal } = options;
   const { clock, random } = realWorld();
-  const key = await reloading(options);
+  const firstKey = await readKey(options.backup);
   const connection = new Connection(options.access, await options.access());
+  const place = { destination, owner: connection.access, note };
+  const windowMs = isOnDemand ? undefined : options.settings.windowMs;
+  const policy = new PolicyGuard(place, options.backup, firstKey, windowMs);
+  const key = () => Promise.resolve(policy.key);
   // Archiving never waits for the Kubernetes API server, which may be unavailable.
   const record = (): void => {
     if (options.status === undefined) return;
@@ -87,6 +90,7 @@ async function withArchiver<T>(
     random,
     source: new ClusterSource(() => connection.discover()),
     destination,
+    policy,
     key,
     async save(memberIds, isRepair) {
       const { access } = connection;
@@ -102,8 +106,7 @@ async function withArchiver<T>(
       receipt = new Receipt();
       return save(access, destination, {
         reason: 'archive',
-        // The timeline decides about encryption, and must not be left without base backups.
-        settings: isOnDemand ? options.backup : { ...options.backup, allowsUnencrypted: true },
+        settings: options.backup,
         key: await key(),
         memberIds,
         marks,
@@ -204,26 +207,4 @@ class Connection {
     }
     return this.client;
   }
-}
-
-/** Keeps the previous key while the file cannot be read. */
-async function reloading({
-  backup,
-  note,
-}: ArchiverOptions): Promise<() => Promise<SealingKey | undefined>> {
-  let key = await readKey(backup);
-  let readAtMs = performance.now();
-  return async () => {
-    if (performance.now() - readAtMs < KEY_RELOAD_MS) return key;
-    readAtMs = performance.now();
-    try {
-      const current = await readKey(backup);
-      if (current === undefined && key !== undefined) throw new Error('no key is configured');
-      if (current?.id !== key?.id) note(`now encrypting with key ${current?.id ?? 'none'}`);
-      key = current;
-    } catch (error) {
-      note(`keeping the previous encryption key: ${messageOf(error)}`);
-    }
-    return key;
-  };
 }

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitAtMost, backoffDelayMs, messageOf } from '../../base/index.ts';
 import { realClock } from '../../platform/real-clock.ts';
-import { BackupError, ImmutableError, isBackupError } from '../errors.ts';
+import { BackupError, DeniedError, ImmutableError, isBackupError } from '../errors.ts';
 import { IdentityError, oneLine, type CloudClient, type CloudService } from './cloud-service.ts';
 import { networkHint, proxyHint } from './network-hints.ts';
 
@@ -112,7 +112,8 @@ export class CloudRequests {
     const route = proxy === undefined ? '' : ` through the proxy ${proxy.url.origin}`;
     const text = advice === undefined ? details : `${advice}. Details: ${details}`;
     // The error gets no `cause`, because the SDKs attach the request, which has the credentials.
-    return new BackupError('Destination', `cannot ${what} ${where}${route}: ${text}`);
+    const problem = `cannot ${what} ${where}${route}: ${text}`;
+    return status === 403 ? new DeniedError(problem) : new BackupError('Destination', problem);
   }
 
   private connected(): Promise<CloudClient> {

@@ -13,7 +13,7 @@ import { mountProblem } from '../../kubeadm/mount.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
 import type { Destination, Listing, StoredObject } from './destination.ts';
 import { directoryListing } from './directory-listing.ts';
-import { BackupError } from '../errors.ts';
+import { BackupError, DeniedError } from '../errors.ts';
 import { backupOf } from '../manifest.ts';
 import { streamOf } from '../pieces.ts';
 
@@ -153,11 +153,9 @@ export class DirectoryDestination implements Destination {
       return new BackupError('NotFound', `${join(this.directory, name)} does not exist`, cause);
     }
     const hint = HINTS[code ?? ''] ?? String(error);
-    return new BackupError(
-      'Destination',
-      `cannot ${what} directory ${this.directory}: ${hint}`,
-      cause,
-    );
+    const problem = `cannot ${what} directory ${this.directory}: ${hint}`;
+    if (code === 'EACCES' || code === 'EPERM') return new DeniedError(problem, cause);
+    return new BackupError('Destination', problem, cause);
   }
 }
 

@@ -1,6 +1,14 @@
 // Manifests for tests.
 import { createHash } from 'node:crypto';
 import { dataObject, type Manifest } from '../manifest.ts';
+import type { WantedRetention } from '../policy/retention.ts';
+import type { Retention } from '../retention.ts';
+
+export const explicitly = (retention: Retention): WantedRetention => ({
+  retention,
+  explicit: ['count', 'days'],
+  isConfigured: false,
+});
 
 /** `savedAt` is ISO 8601 with whole seconds. */
 export function manifestAt(savedAt: string, more: Partial<Manifest> = {}): Manifest {

@@ -9,11 +9,14 @@ import {
   readKey,
   readSnapshot,
   withTemporaryMember,
+  type ArchiveCatalog,
 } from '../../backup/index.ts';
 import { selectable } from '../../backup/lineage.ts';
 import { ifMissing } from '../../base/index.ts';
 import { exportLines } from '../../client/export.ts';
 import { openClient } from '../../cluster-access/access.ts';
+import { plainPoint } from '../../recovery/point-in-time/search.ts';
+import { verifiedPoint } from '../../recovery/point-in-time/unverified.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
@@ -37,10 +40,13 @@ export async function runExport(given: string, flags: Flags): Promise<void> {
   const key = await readKey(settings);
   using destination = await openWatched(settings.url);
   const { label } = destination;
-  const catalog = await loadCatalog(destination);
+  const catalog = { ...(await loadCatalog(destination)), timelines: [], brokenTimelines: [] };
   const choice = { ...choiceOf(flags, 'at-revision'), owner: settings.owner };
-  const own = choice.name === undefined ? selectable(catalog, choice, label) : catalog;
-  const backup = choose(own, choice, label);
+  const find = async (known: ArchiveCatalog) => {
+    const own = choice.name === undefined ? selectable(known, choice, label) : known;
+    return plainPoint(choose(own, choice, label));
+  };
+  const { backup } = await verifiedPoint({ destination, key, note }, catalog, choice, find);
   const snapshot = readSnapshot(destination, backup, key);
   await withTemporaryMember(snapshot, ({ client, endpoint }) =>
     writeLines(exportLines(client, { ...options, endpoint }), output),

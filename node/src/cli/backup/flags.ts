@@ -38,8 +38,21 @@ export const KEY_FILE = repeatableFlag(
 
 export const ALLOW_UNENCRYPTED = boolFlag(
   'allow-unencrypted',
-  'Without a key, write unencrypted data after an encrypted backup instead of failing.',
+  'Without a key, stop encrypting the backups at the destination instead of failing.',
 );
+
+export const RETIRE_KEY = repeatableFlag(
+  'retire-key',
+  'ID of a key that the key file may lack, although backups at the destination still need it. May be repeated.',
+);
+
+export const ALLOW_SHORTER_RETENTION = boolFlag(
+  'allow-shorter-retention',
+  'Let a default value shorten the retention or the recovery window that the destination has recorded.',
+);
+
+/** For commands that write data. */
+export const ENCRYPTION_FLAGS: readonly FlagSpec[] = [KEY_FILE, ALLOW_UNENCRYPTED, RETIRE_KEY];
 
 export const COMPRESSION: FlagSpec = {
   ...textFlag(
@@ -66,19 +79,20 @@ export const RETENTION_FLAGS: readonly FlagSpec[] = [
     `${DEFAULT_SETTINGS.retention.days}`,
     'Number of days to keep every backup. If this and --keep are both 0, backups are never deleted.',
   ),
+  ALLOW_SHORTER_RETENTION,
 ];
 
 /** @param revision the name of the flag that selects by revision */
 export const choiceFlags = (revision: string): readonly FlagSpec[] => [
-  boolFlag('latest', 'Use the newest verified backup. This is the default.'),
+  boolFlag('latest', 'Use the newest intact backup. This is the default.'),
   textFlag('name', '', 'Use the backup with this name.'),
   textFlag(
     'time',
     '',
-    'Use the newest verified backup taken at or before this time, for example 2026-11-21T07:00:00Z.',
+    'Use the newest intact backup taken at or before this time, for example 2026-11-21T07:00:00Z.',
   ),
-  intFlag(revision, '', 'Use the newest verified backup at or below this revision.'),
-  boolFlag('allow-unverified', 'Also consider backups that have not been verified.'),
+  intFlag(revision, '', 'Use the newest intact backup at or below this revision.'),
+  boolFlag('allow-unverified', 'Use an unverified backup without verifying it first.'),
 ];
 
 /**

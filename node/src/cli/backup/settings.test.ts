@@ -86,23 +86,28 @@ const DEFAULTS = {
   keyFiles: [],
   compression: 'none',
   retention: { count: 28, days: 7 },
+  explicit: [],
+  isConfigured: false,
   verifies: true,
   prunesWhenFull: false,
   statusFile: 'backup-status.json',
 };
+const OWN = { explicit: ['count', 'days'], isConfigured: true };
+const ELSEWHERE = { url: 'named', explicit: [], isConfigured: false };
 const OF_KIT = {
   ...DEFAULTS,
+  ...OWN,
   url: '/kit',
   keyFiles: ['kit.key'],
   compression: 'zstd',
   retention: { count: 11, days: 12 },
   verifies: false,
   prunesWhenFull: true,
-  allowsUnencrypted: true,
   owner: { name: 'of-kit', namespace: 'shop' },
 };
 const OF_NODE = {
   ...DEFAULTS,
+  ...OWN,
   url: '/node',
   keyFiles: ['node.key'],
   compression: 'zstd',
@@ -112,6 +117,7 @@ const OF_NODE = {
 };
 const OF_LOCAL = {
   ...DEFAULTS,
+  ...OWN,
   url: '.binnacle/backups',
   keyFiles: ['local.key'],
   compression: 'zstd',
@@ -129,6 +135,7 @@ const OF_FLAGS = {
   keyFiles: ['flag.key'],
   compression: 'none',
   retention: { count: 1, days: 2 },
+  explicit: ['count', 'days'],
   verifies: false,
   owner: { name: 'of-flag' },
   statusFile: 'flag.json',
@@ -140,17 +147,28 @@ test.each<[Source[], string, object]>([
   [['nothing'], 'named', DEFAULTS],
   [['nothing'], `named ${ALL_FLAGS}`, { ...DEFAULTS, ...OF_FLAGS }],
   [['nothing'], 'named --compression=zstd', { ...DEFAULTS, compression: 'zstd' }],
+  [['nothing'], 'named --keep=28 --keep-days=7', DEFAULTS],
+  [
+    ['nothing'],
+    'named --allow-shorter-retention',
+    { ...DEFAULTS, explicit: ['count', 'days', 'window'] },
+  ],
+  [
+    ['nothing'],
+    'named --allow-unencrypted --retire-key=a',
+    { ...DEFAULTS, allowsUnencrypted: true, retiredKeyIds: ['a'] },
+  ],
 
   [['kit'], '', OF_KIT],
   [['kit'], '/kit', OF_KIT],
-  [['kit'], 'named', { ...OF_KIT, url: 'named', prunesWhenFull: false }],
+  [['kit'], 'named', { ...OF_KIT, ...ELSEWHERE, prunesWhenFull: false }],
   [['kit'], ALL_FLAGS, { ...OF_KIT, ...OF_FLAGS, owner: { name: 'of-flag', namespace: 'shop' } }],
   [['kit'], '--keep=1', { ...OF_KIT, retention: { count: 1, days: 12 } }],
   [['kit'], '--encryption-key-file= --skip-verify=false', OF_KIT],
 
   [['node'], '', OF_NODE],
   [['node'], '/node', OF_NODE],
-  [['node'], 'named', { ...OF_NODE, url: 'named', statusFile: DEFAULTS.statusFile }],
+  [['node'], 'named', { ...OF_NODE, ...ELSEWHERE, statusFile: DEFAULTS.statusFile }],
   [['node'], ALL_FLAGS, { ...OF_NODE, ...OF_FLAGS }],
   [['node'], '--keep-days=2', { ...OF_NODE, retention: { count: 21, days: 2 } }],
   [['node'], '--encryption-key-file=', OF_NODE],
@@ -163,7 +181,11 @@ test.each<[Source[], string, object]>([
   [['local'], '--skip-verify=false', { ...OF_LOCAL, verifies: true }],
   [['local'], 'named', NAMED_IN_LOCAL],
   [['local'], 'named --compression=none --encryption-key-file=', DEFAULTS],
-  [['local'], '.binnacle/backups', { ...NAMED_IN_LOCAL, url: '.binnacle/backups' }],
+  [
+    ['local'],
+    '.binnacle/backups',
+    { ...NAMED_IN_LOCAL, ...OWN, url: OF_LOCAL.url, retention: OF_LOCAL.retention },
+  ],
   [['local'], 'named --endpoints=127.0.0.1:1', DEFAULTS],
 
   [['kit', 'node'], '', OF_KIT],

@@ -2,7 +2,8 @@
 // that exists of: the kit's job file, the backup pod of a control plane node, and the cluster.yaml
 // of a local cluster. settings.test.ts has the cases as a table.
 import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
+import { namesSamePlace } from '../../backup/destinations/place.ts';
 import { URL_FORMS } from '../../backup/destinations/urls.ts';
 import {
   COMPRESSIONS,
@@ -11,16 +12,23 @@ import {
   type BackupSettings,
   type Retention,
 } from '../../backup/index.ts';
+import { DEFAULT_WINDOW } from '../../backup/settings.ts';
 import { localCluster } from '../../cluster-access/local-cluster.ts';
 import { nodeBackup, type NodeBackup } from '../../kubeadm/backup-settings.ts';
-import type { KitBackup, SelectedKit } from '../../kubernetes/index.ts';
+import type { KitBackup, KitLoosening, SelectedKit } from '../../kubernetes/index.ts';
 import { workingDirectory } from '../../platform/process/invocation.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
 import { useNodeCredentials } from '../kubeadm/defaults.ts';
 import { hasEndpointOf } from './cluster.ts';
-import { ALLOW_UNENCRYPTED, COMPRESSION, KEY_FILE } from './flags.ts';
+import {
+  ALLOW_SHORTER_RETENTION,
+  ALLOW_UNENCRYPTED,
+  COMPRESSION,
+  KEY_FILE,
+  RETIRE_KEY,
+} from './flags.ts';
 
 /**
  * What the command does at the destination, which decides how much of cluster.yaml applies.
@@ -28,7 +36,7 @@ import { ALLOW_UNENCRYPTED, COMPRESSION, KEY_FILE } from './flags.ts';
  */
 export type Use = 'read' | 'save' | 'named-only';
 
-type Configured = Partial<BackupSettings>;
+type Configured = Partial<BackupSettings> & { readonly allowsShorter?: boolean };
 
 /**
  * @param given the destination on the command line, or ''
@@ -42,26 +50,32 @@ export async function settingsOf(
 ): Promise<BackupSettings> {
   const node = nodeBackup();
   if (node !== undefined) useNodeCredentials(node);
-  const base = { ...DEFAULT_SETTINGS, ...(await configured(given, flags, { kit, node }, use)) };
+  const { allowsShorter, ...found } = await configured(given, flags, { kit, node }, use);
+  const base = { ...DEFAULT_SETTINGS, ...found };
   const url = given || base.url;
   if (url === undefined)
     throw new UsageError(`no backup destination specified: use a directory, ${URL_FORMS}`);
 
   const keyFiles = flags.all(KEY_FILE.name).filter((path) => path !== '');
   const name = flags.text('cluster-name') || (kit?.name ?? node?.clusterName);
-  const skipsVerification = flags.isGiven('skip-verify') && flags.bool('skip-verify');
-  // On Kubernetes, the key can be absent only because the configuration has none.
-  const allowsUnencrypted =
-    Boolean(kit?.backup) ||
-    (flags.isGiven(ALLOW_UNENCRYPTED.name) && flags.bool(ALLOW_UNENCRYPTED.name));
+  const isSet = (flag: string): boolean => flags.isGiven(flag) && flags.bool(flag);
+  const retention = retentionOf(flags, base.retention);
+  const isAllExplicit = allowsShorter === true || isSet(ALLOW_SHORTER_RETENTION.name);
+  const retiredKeyIds = flags.isGiven(RETIRE_KEY.name) ? flags.all(RETIRE_KEY.name) : [];
   return {
     ...base,
     url,
     owner: name === undefined ? undefined : { name, namespace: kit?.namespace },
-    retention: retentionOf(flags, base.retention),
-    verifies: base.verifies && !skipsVerification,
+    retention,
+    explicit: isAllExplicit
+      ? ['count', 'days', 'window']
+      : explicitOf(flags, retention, base.isConfigured),
+    verifies: base.verifies && !isSet('skip-verify'),
     ...(keyFiles.length > 0 && { keyFiles }),
-    ...(allowsUnencrypted && { allowsUnencrypted }),
+    ...(isSet(ALLOW_UNENCRYPTED.name) && { allowsUnencrypted: true }),
+    ...(retiredKeyIds.length > 0 && {
+      retiredKeyIds: [...(base.retiredKeyIds ?? []), ...retiredKeyIds],
+    }),
     ...(flags.isGiven(COMPRESSION.name) && {
       compression: flags.choice(COMPRESSION.name, COMPRESSIONS),
     }),
@@ -76,6 +90,30 @@ function retentionOf(flags: Flags, configured: Retention): Retention {
   return { count, days };
 }
 
+/**
+ * A default value is never explicit, even as a flag: installers pass it for a setting that is
+ * absent. Nor is the retention that is configured for another destination.
+ */
+function explicitOf(flags: Flags, retention: Retention, isConfigured: boolean) {
+  const isChosen = (field: keyof Retention, flag: string): boolean =>
+    (isConfigured || flags.isGiven(flag)) && retention[field] !== DEFAULT_SETTINGS.retention[field];
+  return [
+    isChosen('count', 'keep') && ('count' as const),
+    isChosen('days', 'keep-days') && ('days' as const),
+    flags.isGiven('window') && flags.text('window') !== DEFAULT_WINDOW && ('window' as const),
+  ].filter((name) => name !== false);
+}
+
+/** What applies only at the destination that the configuration names. */
+function atOwnDestination(backup: KitLoosening): Configured {
+  return {
+    isConfigured: true,
+    ...(backup.allowShorterRetention && { allowsShorter: true }),
+    ...(backup.allowUnencrypted && { allowsUnencrypted: true }),
+    ...(backup.retiredKeys && { retiredKeyIds: backup.retiredKeys }),
+  };
+}
+
 async function configured(
   given: string,
   flags: Flags,
@@ -86,14 +124,14 @@ async function configured(
   if (node !== undefined) return ofNode(node, given);
   if (kit !== undefined || !(await isOfLocalCluster(flags))) return {};
   if (given === '' && use !== 'named-only') return ofLocalCluster(flags);
-  return ofLocalClusterElsewhere(flags, use);
+  return ofLocalClusterAt(given, flags, use);
 }
 
 const keyFilesOf = (path = ''): string[] => (path === '' ? [] : [path]);
 
 function ofKit(backup: KitBackup, given: string): Configured {
   const url = kitDestination(backup);
-  const isOwnDestination = given === '' || [given, resolve(given)].includes(url);
+  const isOwnDestination = given === '' || namesSamePlace(given, url);
   return {
     url,
     keyFiles: keyFilesOf(backup.encryptionKeyFile),
@@ -101,6 +139,7 @@ function ofKit(backup: KitBackup, given: string): Configured {
     retention: backup.retention,
     verifies: backup.verify,
     prunesWhenFull: isOwnDestination && backup.pruneWhenFull === true,
+    ...(isOwnDestination && atOwnDestination(backup)),
   };
 }
 
@@ -113,13 +152,13 @@ function otherOf(kit: SelectedKit): Configured {
 
 function ofNode(node: NodeBackup, given: string): Configured {
   const { destination: url, compression, retention, statusFile } = node;
-  const isOwnDestination = given === '' || given === url;
+  const isOwnDestination = given === '' || namesSamePlace(given, url);
   return {
     url,
     keyFiles: keyFilesOf(node.keyFile),
     compression,
     retention,
-    ...(isOwnDestination && { statusFile }),
+    ...(isOwnDestination && { statusFile, isConfigured: true }),
   };
 }
 
@@ -147,18 +186,21 @@ async function ofLocalCluster(flags: Flags): Promise<Configured> {
     retention: backup.retention,
     verifies: backup.verify || flags.isGiven('skip-verify'),
     statusFile: join(stateDirectory, DEFAULT_SETTINGS.statusFile),
+    ...atOwnDestination(backup),
   };
 }
 
-/** A named destination gets the key and the compression of cluster.yaml, but not its retention. */
-async function ofLocalClusterElsewhere(flags: Flags, use: Use): Promise<Configured> {
+/** A named destination gets the key and the compression of cluster.yaml, and its own also the policy. */
+async function ofLocalClusterAt(given: string, flags: Flags, use: Use): Promise<Configured> {
   // The command needs nothing from cluster.yaml, so an invalid one must not stop a backup.
   const local = await readLocalBackups().catch(() => undefined);
   if (local === undefined) return {};
+  const isOwn = given !== '' && namesSamePlace(given, local.url);
   // Reading needs no key unless the backups are encrypted, and then reports which one.
   const usesKey = !flags.isGiven(KEY_FILE.name) && (use === 'save' || existsSync(local.keyFile));
   return {
     compression: local.backup.compression,
     keyFiles: usesKey ? keyFilesOf(local.keyFile) : [],
+    ...(isOwn && { retention: local.backup.retention, ...atOwnDestination(local.backup) }),
   };
 }

@@ -4,7 +4,7 @@ import { kubeadmMember } from '../../kubeadm/member.ts';
 import { STATUS_FILE } from '../../kubeadm/backup-settings.ts';
 import { parseSchedule } from '../../kubernetes/schedule.ts';
 import { printable } from '../../base/index.ts';
-import { COMPRESSION, RETENTION_FLAGS } from '../backup/flags.ts';
+import { ALLOW_UNENCRYPTED, COMPRESSION, RETENTION_FLAGS, RETIRE_KEY } from '../backup/flags.ts';
 import { settingsOf } from '../backup/settings.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { boolFlag, durationFlag, textFlag, type Flags } from '../../terminal/flags.ts';
@@ -19,6 +19,8 @@ const FLAGS = [
   ...RETENTION_FLAGS,
   COMPRESSION,
   textFlag('encryption-key-file', '', 'File with 32-byte AES-256-GCM keys. The last key encrypts.'),
+  ALLOW_UNENCRYPTED,
+  RETIRE_KEY,
   boolFlag('skip-verify', 'Do not restore backups into a temporary member.'),
   textFlag('status-file', STATUS_FILE, 'Path to the file that records the last backup.'),
   boolFlag('continuous', 'Also archive the log continuously.'),
@@ -57,6 +59,10 @@ async function run(flags: Flags): Promise<void> {
     names.filter((name) => flags.text(name) !== '').map((name) => `--${name}=${flags.text(name)}`);
   const shared = [
     ...passed('cluster-name', 'encryption-key-file', 'skip-verify'),
+    ...['allow-unencrypted', 'allow-shorter-retention']
+      .filter((name) => flags.bool(name))
+      .map((name) => `--${name}`),
+    ...flags.all(RETIRE_KEY.name).map((id) => `--${RETIRE_KEY.name}=${id}`),
     `--compression=${settings.compression}`,
     destination,
   ];

@@ -42,7 +42,8 @@ export function pointName({ backup, log, revision }: RestorePoint, state?: Resto
   return `revision ${state?.revision ?? revision} of timeline ${log.timeline.id}`;
 }
 
-export function selectionFlags({ backup, log }: RestorePoint): string[] {
+export function selectionFlags({ backup, log, isUndoOfKeys }: RestorePoint): string[] {
+  if (isUndoOfKeys) return ['--undo', `--name=${backup.name}`];
   if (log === undefined) return [`--name=${backup.name}`];
   const { timeline, end, isTimeAmbiguous } = log;
   const revision = isTimeAmbiguous ? end.revision : log.revision;

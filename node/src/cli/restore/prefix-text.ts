@@ -16,8 +16,12 @@ const LEASE_CHOICE =
   'choose --expired-leases=skip (leave them out), regrant (grant it again) or detach (restore them without a lease)';
 
 /** @param isComplete lists every key */
-export function prefixPlanText(plan: PlanOf<'prefix'>, isComplete: boolean): string {
-  const { target, difference, needsChoice, needsLeaseChoice } = plan;
+export function prefixPlanText(
+  plan: PlanOf<'prefix'>,
+  isComplete: boolean,
+  undoFlags: string,
+): string {
+  const { target, difference, needsChoice, needsLeaseChoice, safety } = plan;
   const { selection, policy } = target;
   const toWrite = new Set(keysToWrite(difference.keys, policy));
   const byChange = Object.groupBy(difference.keys, ({ change }) => change);
@@ -41,6 +45,10 @@ export function prefixPlanText(plan: PlanOf<'prefix'>, isComplete: boolean): str
           'choose --on-conflict=keep (restore only deleted keys), overwrite (also revert modified keys) or exact (also delete created keys)',
         ]
       : ['lost', lostText([...modified, ...created].filter((key) => toWrite.has(key)).length)],
+    safety !== undefined && [
+      'safety',
+      `the current state is first backed up to ${safety}${target.undoneKeys ? '' : `; restore ${undoFlags} brings these values back`}`,
+    ],
   ];
   const actionOf = (key: KeyDifference): string => {
     if (key.change === 'deleted') return toWrite.has(key) ? 'restore' : 'skip';

@@ -61,14 +61,7 @@ export function modeOf(flags: Flags): Target['kind'] {
     throw new UsageError('--bump-revision must not be negative');
   const { prefixes, namespaces } = selectionOf(flags);
   if (prefixes.length + namespaces.length > 0) {
-    const others = [
-      'data-dir',
-      ...NEW_CLUSTER_FLAGS,
-      'bump-revision',
-      'if-empty',
-      'compression',
-      'disable-auth',
-    ];
+    const others = ['data-dir', ...NEW_CLUSTER_FLAGS, 'bump-revision', 'if-empty', 'disable-auth'];
     rejectFlags(flags, others, 'when selected keys are restored into the running cluster');
     policyOf(flags);
     return 'prefix';
@@ -93,13 +86,9 @@ export function modeOf(flags: Flags): Target['kind'] {
 /** @throws UsageError */
 export function checkUndo(args: readonly string[], flags: Flags): void {
   if (args.length > 0) throw new UsageError('use only one of NAME and --undo');
-  const selectors = ['latest', 'name', 'time', 'revision', 'timeline', 'source-cluster'];
+  const selectors = ['latest', 'time', 'revision', 'timeline', 'source-cluster'];
   const targets = ['prefix', 'kubernetes-namespace', 'data-dir', 'if-empty'];
-  rejectFlags(
-    flags,
-    [...selectors, ...targets],
-    'with --undo, which returns the whole running cluster to its state before the last restore',
-  );
+  rejectFlags(flags, [...selectors, ...targets], 'with --undo, which reverts the last restore');
 }
 
 /** @throws UsageError */
@@ -133,6 +122,9 @@ export async function targetOf(
     return {
       kind,
       access,
+      kit,
+      settings,
+      takesSafetyBackup: !flags.bool('no-safety-backup'),
       selection,
       policy,
       isConflictPolicyChosen: flags.isGiven('on-conflict'),

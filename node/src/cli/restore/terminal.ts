@@ -36,7 +36,7 @@ function textOf(plan: Plan & { now: Date }, flags: Flags): string {
   const undo = flags.bool('secondary') ? '--undo --secondary' : '--undo';
   if (plan.kind === 'in-place') return planText(plan.plan, plan, plan.safety, undo);
   if (plan.kind === 'lost-cluster') return lostPlanText(plan);
-  if (plan.kind === 'prefix') return prefixPlanText(plan, flags.bool('plan'));
+  if (plan.kind === 'prefix') return prefixPlanText(plan, flags.bool('plan'), undo);
   const directory = flags.text('data-dir');
   const isOneOfSeveral = flags.text('member') !== '';
   return newClusterPlanText(plan, { directory, isOneOfSeveral, bump: plan.bump });

@@ -52,6 +52,13 @@ test('the metrics disappear with the status file', async () => {
   expect(await values()).toEqual({});
 });
 
+test('an eviction is exported', async () => {
+  await writeFile(path, JSON.stringify({ lastEvictionAt: '2026-11-21T07:00:00Z' }));
+  expect(await values()).toEqual({
+    binnacle_backup_last_eviction_timestamp_seconds: 1_795_244_400,
+  });
+});
+
 test('the secondary destination has a gauge of its own', async () => {
   const lastVerified = { savedAt: '2026-11-21T07:00:00Z' };
   await writeFile(join(directory, 'secondary.json'), JSON.stringify({ lastVerified }));

@@ -28,6 +28,12 @@ const GAUGES: readonly (readonly [name: string, help: string, field: string])[] 
 export function registerBackupMetrics(registry: Registry, path: string): void {
   for (const [name, help, field] of GAUGES)
     registerGauge(registry, name, help, () => lastVerifiedIn(path, field));
+  registerGauge(
+    registry,
+    'binnacle_backup_last_eviction_timestamp_seconds',
+    'Unix time at which a full backup volume last caused a backup to be deleted early.',
+    async () => Date.parse(String((await statusIn(path))?.['lastEvictionAt'])) / 1000 || undefined,
+  );
   const secondary = secondaryStatusPath(path);
   // With a label instead, one destination would hide the other from alerts that take the maximum.
   registerGauge(
@@ -38,14 +44,18 @@ export function registerBackupMetrics(registry: Registry, path: string): void {
   );
 }
 
-async function lastVerifiedIn(path: string, field: string): Promise<number | undefined> {
+async function statusIn(path: string): Promise<Fields | undefined> {
   try {
-    const { lastVerified } = JSON.parse(await readFile(path, 'utf8')) as Record<string, Fields>;
-    const savedMs = Date.parse(String(lastVerified?.['savedAt']));
-    // Reporting 0 would look like a backup from 1970.
-    if (Number.isNaN(savedMs)) return undefined;
-    return field === 'savedAt' ? savedMs / 1000 : Number(lastVerified?.[field] ?? 0);
+    return JSON.parse(await readFile(path, 'utf8')) as Fields;
   } catch {
     return undefined;
   }
+}
+
+async function lastVerifiedIn(path: string, field: string): Promise<number | undefined> {
+  const lastVerified = (await statusIn(path))?.['lastVerified'] as Fields | undefined;
+  const savedMs = Date.parse(String(lastVerified?.['savedAt']));
+  // Reporting 0 would look like a backup from 1970.
+  if (Number.isNaN(savedMs)) return undefined;
+  return field === 'savedAt' ? savedMs / 1000 : Number(lastVerified?.[field] ?? 0);
 }

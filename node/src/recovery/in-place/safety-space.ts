@@ -10,7 +10,7 @@ import type { SafetySpace } from './safety-backup.ts';
  */
 export async function planSafetySpace(
   { source, catalog, point, operator, isPlanOnly }: Restore,
-  { access, kit, settings }: InPlaceTarget,
+  { access, kit, settings }: Pick<InPlaceTarget, 'access' | 'kit' | 'settings'>,
   databaseBytes: number,
 ): Promise<SafetySpace> {
   const { destination, key } = source;

@@ -26,6 +26,8 @@ export interface RestorePoint {
   readonly log: LogTarget | undefined;
   /** The restored data has at least this revision. */
   readonly revision: number;
+  /** Only the keys that an earlier restore wrote are restored from its safety backup. */
+  readonly isUndoOfKeys?: boolean;
   /** For the plan. */
   readonly warnings: readonly string[];
 }

@@ -54,17 +54,17 @@ test.each([
   expect(point).toMatchObject({ backup, warnings: [] });
 });
 
-test('a newer backup that is unverified, has failed or has lost its manifest is reported', async () => {
-  const unverified = backupOn(11, { verified: null });
+test('a newer backup that is an import, has failed or has lost its manifest is reported', async () => {
+  const imported = backupOn(11, { verified: null, reason: 'imported' });
   const failed = backupOn(12, { failed: { at: '', reason: 'another hash' } });
-  const destination = await stored([OLD, unverified, failed, NEW]);
+  const destination = await stored([OLD, imported, failed, NEW]);
   await destination.remove(manifestObject(NEW.name));
   expect(await pointIn(destination)).toMatchObject({
     backup: OLD,
     warnings: [
       expect.stringMatching(`${NEW.name} has no manifest`),
       expect.stringMatching(`${failed.name} failed verification`),
-      expect.stringMatching(`${unverified.name} is not verified`),
+      expect.stringMatching(`${imported.name} has the reason imported`),
     ],
   });
   expect((await pointIn(destination, { time: new Date(OLD.savedAt) })).warnings).toEqual([]);

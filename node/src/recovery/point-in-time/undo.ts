@@ -69,7 +69,7 @@ export function chooseSafetyBackup(
     const other = newest ? ` The safety backup ${newest.name} belongs to another restore.` : '';
     throw new BackupError(
       'NotFound',
-      `cannot undo: ${destination} has no safety backup of the last restore of ${ownerText(owner)}.${otherDestinationAdvice(kit)} A restore takes none with --no-safety-backup, --prefix or --data-dir.${other} Select the state with --time, or by a name from 'binnacle backup list'`,
+      `cannot undo: ${destination} has no safety backup of the last restore of ${ownerText(owner)}.${otherDestinationAdvice(kit)} A restore takes none with --no-safety-backup or --data-dir, or if it only brings back deleted keys.${other} Select the state with --time, or by a name from 'binnacle backup list'`,
     );
   }
   if (backup.failed !== null) {

@@ -1,7 +1,12 @@
 // Finds the last point before the deletion of Kubernetes namespaces began, by going back one backup
 // at a time.
 import { BackupError, isBackupError } from '../../backup/errors.ts';
-import { choose, loadArchive, type ArchiveSource } from '../../backup/index.ts';
+import {
+  choose,
+  loadArchive,
+  type ArchiveCatalog,
+  type ArchiveSource,
+} from '../../backup/index.ts';
 import { selectable } from '../../backup/lineage.ts';
 import { latin1FromBytes } from '../../base/index.ts';
 import { replayLog, withBackupOpen } from '../point-in-time/replay-log.ts';
@@ -10,6 +15,7 @@ import {
   type PointChoice,
   type RestorePoint,
 } from '../point-in-time/restore-point.ts';
+import { verifiedPoint } from '../point-in-time/unverified.ts';
 import { pastValue } from './difference.ts';
 import { isEncrypted, metadataOf } from './kubernetes-objects.ts';
 
@@ -50,15 +56,14 @@ async function pointAt(
   const unlessNotFound = (error: unknown): undefined => {
     if (!isBackupError(error, 'NotFound')) throw error;
   };
-  const inBackup = async () => {
+  const find = async (known: ArchiveCatalog): Promise<RestorePoint> => {
+    const point = await findRestorePoint(source, known, choice).catch(unlessNotFound);
+    if (point !== undefined) return point;
     const { label } = source.destination;
-    const { name } = choose(selectable(catalog, choice, label), choice, label);
-    return findRestorePoint(source, catalog, { name });
+    const { name } = choose(selectable(known, choice, label), choice, label);
+    return findRestorePoint(source, known, { name });
   };
-  return (
-    (await findRestorePoint(source, catalog, choice).catch(unlessNotFound)) ??
-    inBackup().catch(unlessNotFound)
-  );
+  return verifiedPoint(source, catalog, choice, find).catch(unlessNotFound);
 }
 
 /**

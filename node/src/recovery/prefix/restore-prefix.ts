@@ -4,6 +4,7 @@ import { surveyMembers } from '../../backup/index.ts';
 import { openClient } from '../../cluster-access/access.ts';
 import { bytesFromLatin1, printable } from '../../base/index.ts';
 import type { Client } from '../../client/index.ts';
+import { planSafetySpace } from '../in-place/safety-space.ts';
 import type { PointChoice, RestorePoint } from '../point-in-time/restore-point.ts';
 import { withStateAt } from '../point-in-time/restored-state.ts';
 import type { Outcome, PrefixTarget, Restore, Stopped } from '../request.ts';
@@ -11,6 +12,7 @@ import { isActive, pointBeforeDeletion } from './before-deletion.ts';
 import { rewriteCollected } from './collected.ts';
 import { differenceOf, type Difference } from './difference.ts';
 import { kubernetesWarnings, rejectHarmful } from './kubernetes-warnings.ts';
+import { saveOverwritten } from './safety.ts';
 import { kubernetesRoot, namespaceKeys } from './selection.ts';
 import { keysToWrite, writeBack } from './write-back.ts';
 
@@ -23,15 +25,29 @@ export async function restorePrefix(
   const { access, selection, policy } = target;
   using client = openClient(access);
   // A replay can take minutes, so fail first if the cluster is unreachable.
-  await surveyMembers(client);
-  const point = await pointFor(restore, choice, client, namespaceKeys(selection));
+  const members = await surveyMembers(client);
+  const { undoneKeys } = target;
+  const point = undoneKeys
+    ? restore.point
+    : await pointFor(restore, choice, client, namespaceKeys(selection));
+  const databaseBytes = Math.max(...members.map(({ status }) => status.dbSize));
+  const maySave = target.takesSafetyBackup && policy.onConflict !== 'keep';
+  const space = await planSafetySpace({ ...restore, point }, target, maySave ? databaseBytes : 0);
   return await withStateAt(source, point, async (past): Promise<Outcome> => {
-    const difference = await differenceOf(past, client, selection);
+    const all = await differenceOf(past, client, selection);
+    const difference = { ...all, keys: all.keys.filter(({ key }) => undoneKeys?.has(key) ?? true) };
     const writes = keysToWrite(difference.keys, policy);
+    const saves = maySave && writes.some(({ change }) => change !== 'deleted');
     const found = await kubernetesWarnings(past, client, selection, writes);
-    const warned = { ...point, warnings: [...point.warnings, ...found] };
-    const stopped = await reviewPlan({ ...restore, point: warned }, target, difference, found);
+    const warnings = [...point.warnings, ...found, ...(saves ? space.warnings : [])];
+    const warned = { ...restore, point: { ...point, warnings } };
+    const safety = saves ? source.destination.label : undefined;
+    const stopped = await reviewPlan(warned, target, { difference, safety }, found);
     if (stopped !== undefined) return stopped;
+    if (saves) {
+      const name = await saveOverwritten(restore, target, { client, space }, writes);
+      operator.note(`the current values are saved in ${name}`);
+    }
     const report = await writeBack(past, client, difference.keys, {
       ...policy,
       onProgress: (done, total) => operator.onKeysWritten(done, total),
@@ -69,7 +85,7 @@ async function pointFor(
 async function reviewPlan(
   { point, operator, isPlanOnly }: Restore,
   target: PrefixTarget,
-  difference: Difference,
+  { difference, safety }: { difference: Difference; safety: string | undefined },
   warnings: readonly string[],
 ): Promise<Stopped | undefined> {
   const conflicts = difference.keys.filter(({ change }) => change !== 'deleted').length;
@@ -81,9 +97,17 @@ async function reviewPlan(
     ({ key, hasExpiredLease }) => hasExpiredLease && !key.startsWith(events),
   );
   const needsLeaseChoice = expired.length > 0 && !target.isLeasePolicyChosen;
-  operator.showPlan({ kind: 'prefix', point, target, difference, needsChoice, needsLeaseChoice });
+  operator.showPlan({
+    kind: 'prefix',
+    point,
+    target,
+    difference,
+    needsChoice,
+    needsLeaseChoice,
+    safety,
+  });
   if (isPlanOnly) return { kind: 'planned' };
-  if (difference.keys.length + difference.unchanged === 0) {
+  if (difference.keys.length + difference.unchanged === 0 && !target.undoneKeys) {
     throw new Error(
       "nothing was restored: no key matches the selection at that point. Check the selection, or find an earlier point with 'binnacle backup changes'",
     );

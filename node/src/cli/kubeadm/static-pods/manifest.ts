@@ -86,6 +86,9 @@ export function agentFlags({ name, backup }: ClusterConfig): string[] {
     `--keep=${retention.count}`,
     `--keep-days=${retention.days}`,
     ...(encryption.keyFile === '' ? [] : [`--encryption-key-file=${encryption.keyFile}`]),
+    ...(backup.allowShorterRetention ? ['--allow-shorter-retention'] : []),
+    ...(backup.allowUnencrypted ? ['--allow-unencrypted'] : []),
+    ...(backup.retiredKeys ?? []).map((id) => `--retire-key=${id}`),
     ...(compression === 'none' ? [] : [`--compression=${compression}`]),
     ...(verify ? [] : ['--skip-verify']),
     ...(continuous
