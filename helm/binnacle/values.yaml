@@ -393,9 +393,12 @@ backup:
     # Limits, used as set. The defaults are those of a member, and ephemeral-storage for the
     # database.
     limits: {}
-  # Make a new installation wait for a restore before serving clients, instead of starting empty.
-  # Has no effect on an existing cluster.
+  # Make a new installation wait for a restore before serving clients, even if its destination has
+  # no backups of its name. Has no effect on an existing cluster.
   waitForRestore: false
+  # Let a new cluster start empty although the destination has backups of its name, or cannot be
+  # checked for them. Unset it once the cluster runs.
+  startEmpty: false
   # Alert after this many hours without a verified backup. Must be longer than the backup interval.
   maxAgeHours: 26
   # A second destination, with its own backups, status and alert. Applies only to Kubernetes.

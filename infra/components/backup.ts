@@ -4,7 +4,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';
 import { backupAccess } from '../objects/access.ts';
 import { backupBindingJob, backupClaim, backupCronJob, secondaryCronJob } from '../objects/jobs.ts';
-import { hasBootstrap, hasOwnBackupClaim } from '../../node/src/cluster-config/kit-file.ts';
+import { hasBootstrapPod, hasOwnBackupClaim } from '../../node/src/cluster-config/kit-file.ts';
 import { namesOf } from '../objects/names.ts';
 import { destinationPolicy, hasEgressPolicies } from '../objects/network-policy.ts';
 import { archiveDeployment, bootstrapDeployment } from '../objects/recovery.ts';
@@ -46,7 +46,7 @@ export class Backup extends pulumi.ComponentResource {
     super('binnacle:index:Backup', name, {}, opts);
     const settings = withClearNamespace(this, given, args.namespace);
     const { config, derive } = settings;
-    if (config.backup.enabled || hasBootstrap(config)) declareBackups(name, settings, this);
+    if (hasBootstrapPod(config)) declareBackups(name, settings, this);
     this.cronJobName = derive((setup) => namesOf(setup).backup);
     this.statusConfigMapName = derive((setup) => namesOf(setup).backupStatus);
     this.registerOutputs({
@@ -58,14 +58,7 @@ export class Backup extends pulumi.ComponentResource {
 
 function declareBackups(name: string, settings: Settings, parent: pulumi.Resource): void {
   const { config, derive, from } = settings;
-  const isBootstrapped = hasBootstrap(config);
-  const needed = declareAccess(
-    name,
-    'backup',
-    settings,
-    (known) => backupAccess(known, isBootstrapped),
-    parent,
-  );
+  const needed = declareAccess(name, 'backup', settings, backupAccess, parent);
   // Waits for the check of the namespace, without depending on any resource.
   const checked = { parent, dependsOn: knownValue(settings.sources).then(() => []) };
   if (hasEgressPolicies(config))
@@ -112,12 +105,11 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
       from(archiveDeployment, SKIP_AWAIT),
       opts,
     );
-  if (isBootstrapped)
-    new k8s.apps.v1.Deployment(
-      `${name}-deployment-bootstrap`,
-      from(bootstrapDeployment, SKIP_AWAIT),
-      { ...opts, ...DISPOSABLE },
-    );
+  new k8s.apps.v1.Deployment(
+    `${name}-deployment-bootstrap`,
+    from(bootstrapDeployment, SKIP_AWAIT),
+    { ...opts, ...DISPOSABLE },
+  );
 }
 
 /** Backups outlive the cluster, and a claim must never be replaced by an empty one. */

@@ -7,7 +7,7 @@ import { warningsOf } from '../../node/src/cluster-config/index.ts';
 import { memberAccess } from '../objects/access.ts';
 import type { ClusterSetup } from '../objects/index.ts';
 import { imageCheckJob } from '../objects/jobs.ts';
-import { hasBootstrap } from '../../node/src/cluster-config/kit-file.ts';
+import { hasBootstrapPod } from '../../node/src/cluster-config/kit-file.ts';
 import { certificateRevisionOf, kitConfigMap } from '../objects/kit-json.ts';
 import { imageOf, namesOf, releaseOf } from '../objects/names.ts';
 import type { ClusterArgs } from './args.ts';
@@ -107,7 +107,7 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     const part = { namespace, cluster };
     const configured = { ...checked, dependsOn: [configMap] };
     const reconciler = new Reconciler(name, part, configured);
-    if (config.backup.enabled || hasBootstrap(config)) new Backup(name, part, configured);
+    if (hasBootstrapPod(config)) new Backup(name, part, configured);
     const { serviceMonitor, scrapedOtherwise } = config.monitoring;
     if (serviceMonitor.enabled || scrapedOtherwise) new Monitoring(name, part, checked);
 
@@ -166,7 +166,7 @@ function declareChecks(
   );
   const account: k8s.core.v1.ServiceAccount = new k8s.core.v1.ServiceAccount(
     `${name}-service-account`,
-    settings.from((setup) => withStorageLabel(memberAccess(setup, false).account, settings)),
+    settings.from((setup) => withStorageLabel(memberAccess(setup).account, settings)),
     {
       parent,
       dependsOn: isValid.apply(() => settings.sources),

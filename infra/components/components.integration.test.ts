@@ -107,6 +107,7 @@ describe('BinnacleCluster', () => {
         "binnacle:index:BinnacleCluster::db",
         "binnacle:index:Monitoring::db",
         "binnacle:index:Reconciler::db",
+        "kubernetes:apps/v1:Deployment::db-deployment-bootstrap",
         "kubernetes:apps/v1:Deployment::db-deployment-reconciler",
         "kubernetes:apps/v1:Deployment::db-deployment-rollout",
         "kubernetes:apps/v1:StatefulSet::db-stateful-set",

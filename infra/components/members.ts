@@ -2,7 +2,6 @@
 import k8s from '@pulumi/kubernetes';
 import type * as pulumi from '@pulumi/pulumi';
 import { memberAccess } from '../objects/access.ts';
-import type { ClusterSetup } from '../objects/index.ts';
 import { hasBootstrap } from '../../node/src/cluster-config/kit-file.ts';
 import { egressPolicy, hasEgressPolicies, networkPolicy } from '../objects/network-policy.ts';
 import { bootstrappedStatefulSet } from '../objects/recovery.ts';
@@ -57,9 +56,8 @@ function declarePrerequisites(
 ): pulumi.Resource[] {
   const { config, from } = settings;
   const optional = { ...opts, ...DISPOSABLE };
-  const access = (known: ClusterSetup) => memberAccess(known, hasBootstrap(config));
   const needed: pulumi.Resource[] = [
-    ...declareRole(name, '', from, access, opts),
+    ...declareRole(name, '', from, memberAccess, opts),
     declarePeerDiscovery(name, settings, opts),
   ];
   if (config.networkPolicy.enabled)

@@ -6,7 +6,7 @@ import { trialPodName } from '../../node/src/kubernetes/rollout-fields.ts';
 import { SPARE_ORDINAL, claimOfPod } from '../../node/src/kubernetes/volume-marks.ts';
 import { clientEntries, hasClients } from '../../node/src/cluster-config/clients.ts';
 import { managesCa } from '../../node/src/cluster-config/tls.ts';
-import { hasProvidedSecrets } from '../../node/src/cluster-config/kit-file.ts';
+import { hasBootstrapPod, hasProvidedSecrets } from '../../node/src/cluster-config/kit-file.ts';
 import { metadataOf, namesOf } from './names.ts';
 import { rolloutGateName } from './stateful-set.ts';
 import type { Manifest, PolicyRule } from './manifest.ts';
@@ -143,14 +143,14 @@ function backupRules(setup: ClusterSetup): PolicyRule[] {
 }
 
 /** Members start the bootstrap Deployment, and it stops itself. */
-function bootstrapRules(setup: ClusterSetup, hasBootstrap: boolean): PolicyRule[] {
-  return hasBootstrap
+function bootstrapRules(setup: ClusterSetup): PolicyRule[] {
+  return hasBootstrapPod(setup.config)
     ? [rule('apps', 'deployments/scale', ['patch'], [namesOf(setup).bootstrap])]
     : [];
 }
 
-export function memberAccess(setup: ClusterSetup, hasBootstrap: boolean): Access {
-  const rules = [...memberRules(setup), ...bootstrapRules(setup, hasBootstrap)];
+export function memberAccess(setup: ClusterSetup): Access {
+  const rules = [...memberRules(setup), ...bootstrapRules(setup)];
   return account(setup, namesOf(setup).members, 'member', rules);
 }
 
@@ -158,8 +158,8 @@ export function reconcileAccess(setup: ClusterSetup): Access {
   return account(setup, namesOf(setup).reconcile, 'reconcile', reconcileRules(setup));
 }
 
-export function backupAccess(setup: ClusterSetup, hasBootstrap: boolean): Access {
-  const rules = [...backupRules(setup), ...bootstrapRules(setup, hasBootstrap)];
+export function backupAccess(setup: ClusterSetup): Access {
+  const rules = [...backupRules(setup), ...bootstrapRules(setup)];
   return account(setup, namesOf(setup).backup, 'backup', rules);
 }
 

@@ -16,7 +16,11 @@ import {
 import { clientAccess } from './clients.ts';
 import { disruptionBudget } from './disruption.ts';
 import { backupBindingJob, backupClaim, backupCronJob, secondaryCronJob } from './jobs.ts';
-import { hasBootstrap, hasOwnBackupClaim } from '../../node/src/cluster-config/kit-file.ts';
+import {
+  hasBootstrap,
+  hasBootstrapPod,
+  hasOwnBackupClaim,
+} from '../../node/src/cluster-config/kit-file.ts';
 import { kitConfigMap } from './kit-json.ts';
 import type { Manifest } from './manifest.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from './monitoring.ts';
@@ -50,7 +54,7 @@ function members(setup: ClusterSetup): Manifest[] {
   const isBootstrapped = hasBootstrap(config);
   const addressed = config.memberServices.enabled ? config.members : 0;
   return [
-    ...all(memberAccess(setup, isBootstrapped)),
+    ...all(memberAccess(setup)),
     kitConfigMap(setup),
     headlessService(setup),
     ...(config.networkPolicy.enabled ? [networkPolicy(setup)] : []),
@@ -86,10 +90,9 @@ function certManagerObjects(setup: ClusterSetup): Manifest[] {
 
 function backups(setup: ClusterSetup): Manifest[] {
   const { backup } = setup.config;
-  const isBootstrapped = hasBootstrap(setup.config);
-  if (!backup.enabled && !isBootstrapped) return [];
+  if (!hasBootstrapPod(setup.config)) return [];
   return [
-    ...all(backupAccess(setup, isBootstrapped)),
+    ...all(backupAccess(setup)),
     ...(hasEgressPolicies(setup.config) ? [destinationPolicy(setup)] : []),
     ...(backup.enabled && hasOwnBackupClaim(backup)
       ? [backupClaim(setup), backupBindingJob(setup)]
@@ -97,7 +100,7 @@ function backups(setup: ClusterSetup): Manifest[] {
     ...(backup.enabled ? [backupCronJob(setup)] : []),
     ...(hasSecondary(backup) ? [secondaryCronJob(setup)] : []),
     ...(backup.enabled && backup.continuous ? [archiveDeployment(setup)] : []),
-    ...(isBootstrapped ? [bootstrapDeployment(setup)] : []),
+    bootstrapDeployment(setup),
   ];
 }
 

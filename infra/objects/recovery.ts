@@ -1,6 +1,6 @@
-// The Deployments of point-in-time recovery: the archiver, and the one that restores
-// bootstrap.from. Neither runs in the members' pods, so turning them on or off restarts no member,
-// and members never hold the destination's credentials.
+// The Deployments of point-in-time recovery: the archiver, and the one that acts when the cluster
+// has no data. Neither runs in the members' pods, so turning them on or off restarts no member, and
+// members never hold the destination's credentials.
 import { BOOTSTRAP_MEMBERS } from '../../node/src/kubernetes/bootstrap-deployment.ts';
 import { backupPodSpec, claimAt, secretAt } from './backup-pod.ts';
 import { identityLabels } from './cloud-credentials.ts';

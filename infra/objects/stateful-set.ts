@@ -28,6 +28,7 @@ import {
   verbatim,
   withDisk,
 } from './pods.ts';
+import { CHECKS_BACKUPS } from '../../node/src/kubernetes/bootstrap-deployment.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import { memberPlacement } from './placement.ts';
 import { sourceAccess } from './standby.ts';
@@ -65,6 +66,7 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
       [TRIAL_RESOURCES]: canonicalJson(resourcesOf(config.reconcile.resources).resources ?? {}),
       ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
       ...(leaderZones.length > 0 && { [LEADER_ZONES]: leaderZones.join() }),
+      ...(config.backup.enabled && !config.backup.startEmpty && { [CHECKS_BACKUPS]: 'true' }),
       ...(promote !== 'none' && { [PROMOTE]: promote }),
     }),
     spec: {

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 
 const KNOWN_BREAKS = {
-  '0.11.0': [],
+  '0.11.0': [/^new permission: patch apps\/deployments\/scale \S+-bootstrap$/],
 };
 
 /** Whether `problem` is accepted against the release in the directory `checkout`. */

@@ -185,7 +185,7 @@ export class TestStatefulSet {
   }
 
   /** Changes only the StatefulSet in the API server. */
-  want(replicas: number, metadata: Readonly<Record<string, string>> = {}): void {
+  want(replicas: number, metadata: Readonly<Record<string, unknown>> = {}): void {
     this.api.put(statefulSetsIn(this.namespace), {
       metadata: { name: NAME, ...metadata },
       spec: { replicas },

@@ -228,7 +228,8 @@ template:
     {{- $own := dict "annotations" (dict "binnacle.dev/settings-checksum" $checksum) }}
     {{- $labels := (include "binnacle.cloudCredentials" . | fromJson).labels }}
     {{- $metadata := include "binnacle.podMetadata" (list $root (index . 1) $labels) | fromYaml }}
-    {{- merge $own $metadata | toYaml | nindent 4 }}
+    {{- /* toYaml does not quote a checksum such as 3e544700, which other parsers read as a number. */}}
+    {{- merge $own $metadata | toJson | nindent 4 }}
   spec:
     {{- index . 2 | toYaml | nindent 4 }}
 {{- end }}

@@ -26,6 +26,10 @@ bootstrap.from is set: if no member has data, clients are served only after the 
 {{- if and .Release.IsInstall (ne .Values.tls.mode "plain") }}
 If the cluster has a new CA, then restart clients that read ca.crt only once, such as etcd's Go client.
 {{- end }}
+{{- else if and .Release.IsInstall .Values.backup.enabled (not .Values.backup.startEmpty) }}
+
+If no volume has data and the destination has backups of this cluster, the members wait (Event BackupsFound).
+Then run `kubectl binnacle restore -n {{ $ns }}`, or set backup.startEmpty.
 {{- end }}
 {{- if include "binnacle.hasStandby" . }}
 

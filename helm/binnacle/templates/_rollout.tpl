@@ -98,6 +98,9 @@ binnacle.dev/promote: {{ .Values.standby.promote }}
 {{- if and (eq .Values.standby.promote "forced") (include "binnacle.revision" .) }}
 binnacle.dev/promote-revision: {{ include "binnacle.revision" . | quote }}
 {{- end }}
+{{- if and .Values.backup.enabled (not .Values.backup.startEmpty) }}
+binnacle.dev/checks-backups: "true"
+{{- end }}
 {{- if include "binnacle.hasBootstrap" . }}
 binnacle.dev/bootstrap-members: {{ int .Values.members | toString | quote }}
 {{- end }}

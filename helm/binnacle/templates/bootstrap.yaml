@@ -1,9 +1,9 @@
 {{- include "binnacle.defaults" . }}
-{{- if include "binnacle.hasBootstrap" . }}
+{{- if or .Values.backup.enabled (include "binnacle.hasBootstrap" .) }}
 {{- $pod := include "binnacle.backupPodSpec" (list . "bootstrap" (list "bootstrap")) | fromYaml }}
 {{- $name := printf "%s-bootstrap" (include "binnacle.fullname" .) }}
-# Restores bootstrap.from when no member has data. It scales itself to zero, and members scale it up
-# when they need it. The manifest has no replicas, so neither is drift.
+# When no member has data, restores bootstrap.from or looks for backups. It scales itself to zero, and
+# members scale it up when they need it. The manifest has no replicas, so neither is drift.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

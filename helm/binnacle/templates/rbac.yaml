@@ -20,7 +20,7 @@ metadata:
   {{- include "binnacle.metadata" (list $ $account $component) | nindent 2 }}
 rules:
   {{- include (printf "binnacle.%sRules" $component) $ | nindent 2 }}
-  {{- if and (ne $component "reconcile") (include "binnacle.hasBootstrap" $) }}
+  {{- if and (ne $component "reconcile") $accounts.backup }}
   {{- $bootstrap := printf "%s-bootstrap" $name }}
   {{- include "binnacle.rule" (list "apps" "deployments/scale" "patch" $bootstrap) | nindent 2 }}
   {{- end }}

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
 import { kitClientsOf } from '../../../node/src/cluster-config/clients.ts';
 import type { ClusterSetup } from '../../objects/index.ts';
-import { hasBootstrap } from '../../../node/src/cluster-config/kit-file.ts';
+import { hasBootstrapPod } from '../../../node/src/cluster-config/kit-file.ts';
 import { namesOf } from '../../objects/names.ts';
 import { bootstrapDeployment } from '../../objects/recovery.ts';
 import { memberTemplate } from '../../objects/stateful-set.ts';
@@ -70,7 +70,7 @@ function neededObjects(setup: ClusterSetup): Needed[] {
   const { config, policy, ca, serverTls, peerTls, clientTls, login } = namesOf(setup);
   const ofClients = kitClientsOf(setup.config).map(({ secret }) => secret.name);
   const own = [config, policy, ca, serverTls, peerTls, clientTls, login, ...ofClients];
-  const pods = [memberTemplate(setup), hasBootstrap(setup.config) && bootstrapDeployment(setup)];
+  const pods = [memberTemplate(setup), hasBootstrapPod(setup.config) && bootstrapDeployment(setup)];
   return referencesIn(pods).filter(({ name }) => !own.includes(name));
 }
 

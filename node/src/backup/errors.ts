@@ -48,6 +48,13 @@ export class DeniedError extends BackupError {
   }
 }
 
+/** The directory or the bucket does not exist. */
+export class NoDestinationError extends BackupError {
+  constructor(message: string, options?: ErrorOptions) {
+    super('Destination', message, options);
+  }
+}
+
 /** Returns false if the request had no effect because its object is immutable. */
 export async function unlessImmutable(request: Promise<void>): Promise<boolean> {
   try {

@@ -1,7 +1,8 @@
-// `binnacle bootstrap`: the process of Deployment R-bootstrap, which restores bootstrap.from when
-// the members request it.
+// `binnacle bootstrap`: the process of Deployment R-bootstrap, which restores bootstrap.from or
+// looks for a new cluster's backups, when the members request it.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sourceEnvironment } from '../backup/destinations/credential-variables.ts';
+import { earlierDataAt } from '../backup/earlier-data.ts';
 import { kitDestination, kubernetesStatus } from '../backup/index.ts';
 import { messageOf } from '../base/index.ts';
 import {
@@ -9,6 +10,7 @@ import {
   RecordStore,
   awaitsRestore,
   scaleBootstrap,
+  type KitBackup,
   type KitBootstrap,
   type KitFile,
 } from '../kubernetes/index.ts';
@@ -29,16 +31,16 @@ const FIRST_REQUEST_MS = 60_000;
 
 export const BOOTSTRAP = soleCommand({
   name: 'bootstrap',
-  summary: 'Restore bootstrap.from when a cluster on Kubernetes has no data',
+  summary: 'Restore bootstrap.from, or look for backups, when a cluster on Kubernetes has no data',
   description: 'The chart and the Pulumi component run this in Deployment NAME-bootstrap.',
   examples: ['binnacle bootstrap'],
   run: async () => {
     const kit = await kitFile();
-    if (kit?.bootstrap === undefined)
+    if (kit === undefined)
       throw new UsageError(
-        'binnacle bootstrap only runs in the pod that the kit creates: set bootstrap.from in the chart values, the Pulumi component or cluster.yaml',
+        'binnacle bootstrap only runs in the pod that the kit creates: set bootstrap.from or backup.enabled in the chart values, the Pulumi component or cluster.yaml',
       );
-    await serve(kit, kit.bootstrap);
+    await serve(kit);
   },
 });
 
@@ -47,31 +49,42 @@ function print(line: string): void {
 }
 
 /** Runs until its pod is deleted. */
-async function serve(kit: KitFile, from: KitBootstrap): Promise<void> {
+async function serve(kit: KitFile): Promise<void> {
   // Process 1 ignores signals that it does not handle. An interrupted restore is safe to repeat.
   process.on('SIGTERM', () => process.exit(0));
   const api = KubernetesApi.forJob();
   const records = new RecordStore(api, { namespace: kit.namespace, statefulSet: kit.name });
   const events = kubernetesStatus(kit, print, api);
+  const { bootstrap: from, backup } = kit;
+  const task = from ? 'restore bootstrap.from' : 'check backup.destination for earlier backups';
   let pauseMs = POLL_MS;
   for (;;) {
     try {
       const record = await records.read();
-      if (record !== undefined && awaitsRestore(record)) {
+      if (from && record !== undefined && awaitsRestore(record)) {
         await events.emitEvent('Bootstrapped', await restore(kit, from));
+      } else if (!from && backup && record?.hold === 'unchecked') {
+        await checkBackups(kit, backup, records);
       } else if (record !== undefined || performance.now() > FIRST_REQUEST_MS) {
-        print('the members have not requested a restore; scaling to zero until they do');
+        print('the members have no request; scaling to zero until they have one');
         await scaleBootstrap(api, kit, 0);
       }
       pauseMs = POLL_MS;
     } catch (error) {
       pauseMs = Math.min(2 * pauseMs, LONGEST_RETRY_MS);
-      const message = `failed to restore bootstrap.from: ${messageOf(error)}`;
+      const message = `failed to ${task}: ${messageOf(error)}`;
       print(`${message}; retrying in ${pauseMs / 1000} s`);
       await events.emitEvent('BootstrapFailed', message);
     }
     await sleep(pauseMs);
   }
+}
+
+async function checkBackups(kit: KitFile, backup: KitBackup, records: RecordStore): Promise<void> {
+  const found = await earlierDataAt(kitDestination(backup), kit);
+  print(found ? `${found}, so the cluster will not start empty` : 'there are no earlier backups');
+  const hold = found === undefined ? undefined : 'backups';
+  await records.update((newest) => (newest.hold === 'unchecked' ? { ...newest, hold } : undefined));
 }
 
 /** @returns what was restored, for the Event */

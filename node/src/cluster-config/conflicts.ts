@@ -132,6 +132,11 @@ const BACKUP: readonly Conflict[] = [
     key: 'backup.waitForRestore',
     message: 'requires a destination to restore from; set backup.enabled: true',
   },
+  {
+    when: { 'backup.waitForRestore': is(true), 'backup.startEmpty': is(true) },
+    key: 'backup.startEmpty',
+    message: 'cannot be combined with backup.waitForRestore; remove one of them',
+  },
   ...onlyIf({ 'backup.enabled': is(true) }, DESTINATION),
   ...onlyIf({ 'backup.continuous': is(true) }, DESTINATION),
   ...matchKind('backup', ['path']),

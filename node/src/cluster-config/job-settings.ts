@@ -23,7 +23,7 @@ const settings = z.object({
 const INSTALLER_ONLY = [
   /^storage\.(templateSize|templateClass|ephemeral|quota|autoDefragment|dataCheck)$/,
   /^tls\.(renewal|certManager\.(issuerGroup|keyAlgorithm))$/,
-  /^backup\.(schedule|continuous|archive|resources|maxAgeHours|secondary\.schedule)$/,
+  /^backup\.(schedule|continuous|archive|resources|startEmpty|maxAgeHours|secondary\.schedule)$/,
   /\.(credentialsSecret|podLabels)$/,
   // `installer` has these as they were resolved.
   /^(storage\.class|backup\.destination\.volume\.(size|class))$/,

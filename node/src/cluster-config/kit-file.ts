@@ -112,6 +112,10 @@ export const hasOwnBackupClaim = ({ destination }: Backup): boolean =>
 export const hasBootstrap = ({ bootstrap }: Pick<ClusterConfig, 'bootstrap'>): boolean =>
   bootstrap.from.destination.kind !== 'none';
 
+/** Without bootstrap.from, that pod checks whether a new cluster has backups. */
+export const hasBootstrapPod = (config: Pick<ClusterConfig, 'backup' | 'bootstrap'>): boolean =>
+  config.backup.enabled || hasBootstrap(config);
+
 /**
  * The claim that only the bootstrap pod mounts; '' for none. A pod must not mount one claim as two
  * volumes.

@@ -35,6 +35,7 @@ export const LOCAL_KEYS: Readonly<Record<string, string>> = {
   'backup.compression': LOCATION,
   'backup.retention': BACKUPS,
   'backup.verify': BACKUPS,
+  'backup.startEmpty': 'Used at the first start',
   bootstrap: 'Used at a start when no member has data',
   'standby.from': 'Members restart',
   'standby.promote': 'The members are promoted',

@@ -1,6 +1,6 @@
-// bootstrap.from: Deployment R-bootstrap restores a backup when the cluster has no data. It scales
-// itself to zero when there is nothing to restore, and members scale it up again when they need it.
-// Its manifest has no replicas, so neither is drift.
+// When the cluster has no data, Deployment R-bootstrap restores bootstrap.from, or else looks for
+// backups of the cluster's name. It scales itself to zero when there is nothing to do, and members
+// scale it up again when they need it. Its manifest has no replicas, so neither is drift.
 import type { KubernetesApi } from './api.ts';
 import { DEPLOYMENTS } from './resources.ts';
 
@@ -9,6 +9,9 @@ import { DEPLOYMENTS } from './resources.ts';
  * volume before it applies.
  */
 export const BOOTSTRAP_MEMBERS = 'binnacle.dev/bootstrap-members';
+
+/** Annotation of the StatefulSet while backups are enabled, unless backup.startEmpty is set. */
+export const CHECKS_BACKUPS = 'binnacle.dev/checks-backups';
 
 export const bootstrapName = (cluster: string): string => `${cluster}-bootstrap`;
 

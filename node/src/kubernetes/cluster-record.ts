@@ -40,6 +40,11 @@ export interface ClusterRecord extends DataMark {
   readonly placeholderGeneration?: number;
   /** A person asked for that restore. Otherwise it only assumes that no volume has data. */
   readonly isRestoreConfirmed?: true;
+  /**
+   * Why the first member does not bootstrap yet: the destination has not been checked for backups of
+   * the cluster's name, or has some. Only while the state is `founding`.
+   */
+  readonly hold?: 'unchecked' | 'backups' | undefined;
   /** Absent unless the cluster has used the `standby` settings. */
   readonly standby?: StandbyState;
 }
@@ -174,6 +179,10 @@ export function awaitsRestore({ generation, placeholderGeneration }: ClusterReco
   return generation === placeholderGeneration;
 }
 
+/** Whether the cluster serves no clients until someone restores a backup. */
+export const needsRestore = (record: ClusterRecord): boolean =>
+  awaitsRestore(record) || record.hold === 'backups';
+
 /**
  * A state in which the pod `firstPod` bootstraps a placeholder. Its generation exceeds all earlier
  * ones, so old data never resumes automatically.
@@ -242,7 +251,7 @@ export function parseRecord(object: ConfigMap, title: string): ClusterRecord {
   const parsed = value as Record<string, unknown>; // checked field by field
   if (parsed['version'] !== 1)
     throw wrong(`version is ${JSON.stringify(parsed['version'])}, not 1`);
-  const { state, token, founder, generation, foundedAt, placeholderGeneration } = parsed;
+  const { state, token, founder, generation, foundedAt, placeholderGeneration, hold } = parsed;
   const clusterId = parseId(textIn(parsed['clusterId']));
   if (state !== 'founding' && state !== 'founded') throw wrong('state is unknown');
   if (clusterId === undefined) throw wrong('clusterId is not a valid ID');
@@ -272,6 +281,7 @@ export function parseRecord(object: ConfigMap, title: string): ClusterRecord {
     givenUp: givenUp.flatMap((one) => markFrom(one) ?? []),
     ...(typeof placeholderGeneration === 'number' && { placeholderGeneration }),
     ...(parsed['isRestoreConfirmed'] === true && { isRestoreConfirmed: true }),
+    ...(state === 'founding' && (hold === 'unchecked' || hold === 'backups') && { hold }),
     ...(standby && { standby }),
   };
 }

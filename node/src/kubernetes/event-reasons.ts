@@ -28,6 +28,10 @@ export const MEMBERSHIP_EVENTS = {
     'No member has data, and the cluster will not start empty: either a cluster existed before, or `bootstrap.from` is set and some configured members are missing.',
     `If the StatefulSet was scaled down, scale it back up. Otherwise [restore a backup](${RECOVERY}), or delete the ConfigMap \`<name>-cluster\` to abandon the data.`,
   ),
+  BackupsFound: warning(
+    'No member has data, and `backup.destination` has backups of the cluster, so it will not start empty.',
+    `[Restore a backup](${RECOVERY}), or set \`backup.startEmpty\`.`,
+  ),
   CopiedData: warning(
     'The volume was copied from a cluster with another name or namespace. The member does not start or contact any peer.',
     '[Adopt the copy](../tasks/disaster-recovery.md#adopt-copied-volumes). If only this volume is wrong, take a snapshot of it, and then delete its PersistentVolumeClaim and the pod.',
@@ -168,8 +172,8 @@ export const BACKUP_EVENTS = {
   ),
   BackupVerified: normal('A backup was verified by restoring it into a temporary member.'),
   BootstrapFailed: warning(
-    'The restore of `bootstrap.from` failed and will be retried. The cluster does not serve clients until it succeeds.',
-    'Check the log of the Deployment `<name>-bootstrap`, then correct `bootstrap.from` or the access to its destination.',
+    'The restore of `bootstrap.from`, or the check of a new cluster for earlier backups, failed and will be retried. The cluster does not serve clients until it succeeds.',
+    'Check the log of the Deployment `<name>-bootstrap`, then correct `bootstrap.from`, `backup.destination` or the access to them. `backup.startEmpty` skips the check.',
   ),
   BootstrapRequested: normal(
     'No volume has data, so the members requested the restore of `bootstrap.from`.',

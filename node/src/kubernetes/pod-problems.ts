@@ -231,7 +231,7 @@ function failedBootstrap(
   return {
     reason: 'BootstrapFailed',
     detail: event.message ?? '',
-    fix: `Fix the cause, or correct bootstrap.from. The restore is retried automatically; see \`${kubectl} logs deployment/${bootstrapName(cluster)}\`.`,
+    fix: `Fix the cause, or correct bootstrap.from or backup.destination. It is retried automatically; see \`${kubectl} logs deployment/${bootstrapName(cluster)}\`.`,
   };
 }
 

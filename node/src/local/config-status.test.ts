@@ -28,6 +28,7 @@ const VALUES = [
     ['--max-txn-ops=9'],
     ['10.0.0.0/8'],
     ['IPv4'],
+    ['a'.repeat(16)],
     [2],
     { a: '1' },
     [{ key: 'a' }],
@@ -55,6 +56,7 @@ const effectsOf = (config: ClusterConfig) => [
   ]),
   [config.members, config.backup.continuous, config.backup.retention, config.backup.verify],
   config.backup.compression,
+  [config.backup.allowShorterRetention, config.backup.allowUnencrypted, config.backup.retiredKeys],
   [config.tls.caGeneration, config.tls.certificateGeneration],
   [config.tls.extraSans, config.tls.certificateLifetimeDays],
 ];

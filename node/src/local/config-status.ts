@@ -43,6 +43,8 @@ export function configNotes(paths: Paths, text: string, config: ClusterConfig, b
     if (kind !== backup.destination.kind && differs(`backup.destination.${kind}`, defaults))
       notes.push(`backup.destination.${kind}: has no effect unless kind is ${kind}`);
   if (differs('bootstrap', before)) notes.push('bootstrap: has no effect while a member has data');
+  if (differs('backup.startEmpty', before))
+    notes.push('backup.startEmpty: has no effect on a cluster that exists');
   if (!hasStandby(config) && differs('standby.from', defaults))
     notes.push('standby.from: has no effect unless destination.kind is set');
   if (tls.mode === 'mutual') return [...notes, ...certificateNotes(paths, config, before)];

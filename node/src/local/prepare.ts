@@ -6,7 +6,7 @@ import { messageOf } from '../base/index.ts';
 import { LockedError, realWorld, commandLineFor } from '../platform/index.ts';
 import type { ClusterConfig } from '../cluster-config/index.ts';
 import { CLUSTER_TEMPLATE } from '../cluster-config/file.ts';
-import { bootstrapCluster, needsBootstrap } from './restore-before-start.ts';
+import { bootstrapCluster, needsBootstrap, requireNoBackups } from './restore-before-start.ts';
 import { CONFIG_NAME, checkFlags, conflictsWithState, parseLocalConfig } from './config-watch.ts';
 import { PUBLIC_MODE, readConfigIfThere, writeAtomically } from './files.ts';
 import type { Notices } from './notices.ts';
@@ -37,6 +37,7 @@ export async function prepare(paths: Paths, notices: Notices): Promise<Prepared>
     if (!fs.existsSync(ignoreFile)) writeAtomically(ignoreFile, '*\n', PUBLIC_MODE);
     const found = readState(paths);
     const isRestored = needsBootstrap(paths, config, found);
+    if (found === undefined && !isRestored) await requireNoBackups(paths, config);
     if (found !== undefined) {
       const problems = conflictsWithState(configText, found, config);
       if (problems.length > 0) throw new Problem(problems.join('\n'));

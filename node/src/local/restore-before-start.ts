@@ -1,6 +1,8 @@
-// bootstrap.from for a local cluster: the data directories are restored before any member starts.
+// A local cluster without data: bootstrap.from is restored before any member starts. Without that
+// setting, the cluster starts empty only if it has no backups.
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { serviceOf } from '../backup/destinations/urls.ts';
 import { messageOf } from '../base/index.ts';
 import { dataPaths } from '../server-flags/index.ts';
 import { readClientState } from '../kubernetes/index.ts';
@@ -27,6 +29,26 @@ export function needsBootstrap(
 ): boolean {
   const hasData = found?.members.some(({ name }) => hasEntries(paths.dataDir(name))) ?? false;
   return config.bootstrap.from.destination.kind !== 'none' && !hasData;
+}
+
+/** @throws Problem if a new cluster's destination has backups of its name, or may have */
+export async function requireNoBackups(paths: Paths, config: ClusterConfig): Promise<void> {
+  const { name, backup, standby } = config;
+  if (backup.startEmpty || standby.from.destination.kind !== 'none') return;
+  const { url } = ownLocation(paths, config);
+  // The backup code is loaded on demand, because most first starts do not need it.
+  if (serviceOf(url) === undefined && !fs.existsSync(url)) return;
+  const { earlierDataAt } = await import('../backup/earlier-data.ts');
+  const orEmpty = 'To start empty, set backup.startEmpty: true in cluster.yaml.';
+  const found = await earlierDataAt(url, { name }).catch((error: unknown) => {
+    throw new Problem(
+      `Not starting a new cluster, because it is unknown whether it has backups: ${messageOf(error)}\n${orEmpty}`,
+    );
+  });
+  if (found === undefined) return;
+  throw new Problem(
+    `Not starting an empty cluster, because ${found}.\nTo restore it, add \`bootstrap: { from: { destination: { kind: backup } } }\` to cluster.yaml. ${orEmpty}`,
+  );
 }
 
 /**
@@ -72,7 +94,7 @@ export async function bootstrapCluster(
   } catch (error) {
     fs.rmSync(staging, { recursive: true, force: true });
     throw new Problem(
-      `Failed to restore bootstrap.from, so no member was started: ${messageOf(error)}\nCorrect bootstrap.from in cluster.yaml, or remove it to start an empty cluster.`,
+      `Failed to restore bootstrap.from, so no member was started: ${messageOf(error)}\nCorrect bootstrap.from in cluster.yaml, or replace it with backup.startEmpty: true to start an empty cluster.`,
     );
   }
   state.founded = true;

@@ -11,7 +11,7 @@ export function withStandby(
   { hasCopy, hasSource }: { readonly hasCopy: boolean; readonly hasSource: boolean },
 ): Decision {
   if (record !== undefined) return isStandby(record) || hasCopy ? { kind: 'follow' } : decision;
-  return decision.kind === 'create' && (hasCopy || hasSource)
+  return ['create', 'check-backups'].includes(decision.kind) && (hasCopy || hasSource)
     ? { kind: 'create-standby' }
     : decision;
 }

@@ -2,6 +2,7 @@
 // priority: an empty disk never bootstraps a cluster where one existed, and data that may be the
 // last copy is never discarded on a guess.
 import { KEEP_VOLUME, formatId } from '../base/index.ts';
+import { withBackupCheck } from './backup-check.ts';
 import { mustKeep, overlookedData } from './overlooked-data.ts';
 import { decideBootstrap, waitingForBootstrap } from './request-bootstrap.ts';
 import type { Data } from './disk.ts';
@@ -44,7 +45,9 @@ const WAITING_FOR_RESTORE =
 export function decide(situation: Situation): Decision {
   const decision = decideWithBootstrap(situation);
   const { claim, name } = situation;
-  const writesNewData = ['create', 'bootstrap', 'join', 'replace'].includes(decision.kind);
+  const writesNewData = ['create', 'bootstrap', 'check-backups', 'join', 'replace'].includes(
+    decision.kind,
+  );
   // New data must not reach a volume that is about to be deleted, or one of a class that was left.
   if (!writesNewData || !(claim?.isRetiring || (claim?.isOutdated && claim.isBlank)))
     return decision;
@@ -58,11 +61,12 @@ function decideWithBootstrap(situation: Situation): Decision {
   const decision = decideByData(situation);
   if (decision.kind === 'create' && situation.peers.some(runsEtcd)) return besideEtcd(situation);
   const { record, bootstrapMembers } = situation;
-  if (bootstrapMembers === undefined) return decision;
+  if (bootstrapMembers === undefined) return withBackupCheck(decision, situation);
   const code = 'code' in decision ? decision.code : undefined;
   if (code === 'WaitingForRestore') return wait(code, waitingForBootstrap(situation));
   const hasNoData =
-    code === 'AllVolumesEmpty' || (decision.kind === 'create' && record === undefined);
+    code === 'AllVolumesEmpty' ||
+    (decision.kind === 'create' && (record === undefined || record.hold !== undefined));
   return hasNoData ? decideBootstrap(situation, bootstrapMembers) : decision;
 }
 
@@ -281,7 +285,7 @@ function cannotJoin(
 
 /** Detects that no member will ever respond, so an operator must intervene. */
 function deadEnd(
-  { name, peers, replicas, disk, waitedMs }: Situation,
+  { name, peers, replicas, disk, waitedMs, checksBackups }: Situation,
   setAside: boolean,
   why: string,
 ): Decision | undefined {
@@ -305,7 +309,7 @@ function deadEnd(
   if (setAside || !areEmpty) return undefined;
   return refuse(
     'AllVolumesEmpty',
-    `${record} shows that a cluster existed, but no member has data, so a new cluster will not be bootstrapped automatically. If the StatefulSet was scaled down to ${replicas}, scale it back up first: the other volumes may have the data. To restore a backup, run \`kubectl binnacle restore\`. To abandon the data and start empty, delete that ConfigMap`,
+    `${record} shows that a cluster existed, but no member has data, so a new cluster will not be bootstrapped automatically. If the StatefulSet was scaled down to ${replicas}, scale it back up first: the other volumes may have the data. To restore a backup, run \`kubectl binnacle restore\`. To abandon the data and start empty, ${checksBackups ? 'set backup.startEmpty, and ' : ''}delete that ConfigMap`,
   );
 }
 

@@ -17,6 +17,7 @@ import {
 import { stageAdoption } from './adoption.ts';
 import type { StatusReporter } from './status-reporter.ts';
 import { BootstrapWaker, requestBootstrap } from './request-bootstrap.ts';
+import { CHECKING_BACKUPS, requestBackupCheck } from './backup-check.ts';
 import { copiedData, originOf } from './copied-data.ts';
 import { decide } from './decide.ts';
 import type { DiskState, Data } from './disk.ts';
@@ -125,6 +126,7 @@ export class Discovery {
         this.problem = decision.reason;
         reporter.waiting(decision.code, decision.reason);
         if (decision.code === 'WaitingForRestore') await this.bootstrap.wake();
+        if (decision.code === CHECKING_BACKUPS) await this.bootstrap.wake('checksBackups');
         return undefined;
       case 'refuse':
         this.problem = decision.reason;
@@ -133,6 +135,9 @@ export class Discovery {
       case 'bootstrap':
         await requestBootstrap(this.deps, situation);
         return undefined; // the next attempt starts the placeholder
+      case 'check-backups':
+        await requestBackupCheck(this.deps, situation.name);
+        return undefined;
       case 'create-standby':
         await createStandby(this.deps, situation.name);
         return undefined;

@@ -72,14 +72,17 @@ export async function gather(
       const state = await client.stateOf(SPARE_ORDINAL, about);
       peers.push({ name: pods.nameOf(SPARE_ORDINAL), state });
     }
-    const { bootstrapMembers, storageGeneration = 1 } = wanted;
+    const { bootstrapMembers, checksBackups, storageGeneration = 1 } = wanted;
     const claim = own && {
       uid: own.metadata.uid ?? '',
       isBlank: disk.kind === 'empty' && (await volume.isBlank()),
       isRetiring: isRetiring(own),
       isOutdated: storageGenerationOf(own) < storageGeneration,
     };
-    return { situation: { ...place, replicas, record, peers, bootstrapMembers, claim }, wanted };
+    return {
+      situation: { ...place, replicas, record, peers, bootstrapMembers, checksBackups, claim },
+      wanted,
+    };
   } catch (error) {
     // A restart must succeed while the control plane is down, so trust the volume. This is safe
     // because a cluster that was restored meanwhile has a different ID, and members of different

@@ -85,7 +85,7 @@ export async function recordBootstrapped(records: RecordStore, data: DataMark): 
   const { clusterId, generation } = data;
   await records.update((record) =>
     isUnrecorded(record, data)
-      ? { ...record, state: 'founded', clusterId, generation, order: null }
+      ? { ...record, state: 'founded', clusterId, generation, order: null, hold: undefined }
       : undefined,
   );
 }

@@ -60,7 +60,7 @@ export async function requestBootstrap(
 type WakerDeps = Pick<GatherDeps, 'api' | 'pods' | 'world' | 'logger'>;
 
 /**
- * Called repeatedly while the cluster awaits a restore, because the Deployment may be scaling
+ * Called repeatedly while the cluster waits for it, because the Deployment may be scaling
  * itself down at the same moment.
  */
 export class BootstrapWaker {
@@ -71,14 +71,17 @@ export class BootstrapWaker {
     this.deps = deps;
   }
 
-  /** Never rejects. */
-  async wake(): Promise<void> {
+  /**
+   * Never rejects.
+   * @param setting without it, the Deployment has nothing to do
+   */
+  async wake(setting: 'bootstrapMembers' | 'checksBackups' = 'bootstrapMembers'): Promise<void> {
     const { api, pods, world, logger } = this.deps;
     const nowMs = world.clock.monotonicMs();
     if (nowMs < this.nextMs) return;
     this.nextMs = nowMs + WAKE_INTERVAL_MS;
     try {
-      if ((await wantedMembers(api, pods)).bootstrapMembers === undefined) return;
+      if ((await wantedMembers(api, pods))[setting] === undefined) return;
       await scaleBootstrap(api, { namespace: pods.namespace, name: pods.statefulSet }, 1);
     } catch (error) {
       logger.warn('failed to start the bootstrap Deployment; retrying', {

@@ -52,6 +52,8 @@ export interface Situation {
   readonly waitedMs: number;
   /** While bootstrap.from is set: the configured number of members. */
   readonly bootstrapMembers?: number | undefined;
+  /** Backups are enabled, and backup.startEmpty is not set. */
+  readonly checksBackups?: boolean | undefined;
   /** Undefined if the pod has no PersistentVolumeClaim, or it could not be read. */
   readonly claim?: ClaimState | undefined;
 }
@@ -82,6 +84,8 @@ export type Decision =
   | { readonly kind: 'create' }
   /** No volume has data: request the restore of bootstrap.from. */
   | { readonly kind: 'bootstrap' }
+  /** No volume has data: request a check for backups of the cluster's name. */
+  | { readonly kind: 'check-backups' }
   /** No volume has data: record that the cluster is a standby. */
   | { readonly kind: 'create-standby' }
   /** Follow the source, or deal with the copy that a promotion has left. */

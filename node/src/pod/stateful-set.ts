@@ -1,6 +1,7 @@
 // Reads the desired member count from the StatefulSet.
 import {
   BOOTSTRAP_MEMBERS,
+  CHECKS_BACKUPS,
   STATEFUL_SETS,
   storageGenerationOf,
   type KubernetesApi,
@@ -16,6 +17,7 @@ export interface Scale {
   readonly reference: ObjectReference;
   /** While bootstrap.from is set: the configured number of members. */
   readonly bootstrapMembers?: number;
+  readonly checksBackups?: boolean;
   readonly storageGeneration?: number;
 }
 
@@ -33,6 +35,7 @@ export async function wantedMembers(api: KubernetesApi, pods: Pods): Promise<Sca
     reference: uid === undefined ? reference : { ...reference, uid },
     storageGeneration: storageGenerationOf(found),
     ...(bootstrap !== undefined && { bootstrapMembers: Number(bootstrap) || 1 }),
+    ...(annotations?.[CHECKS_BACKUPS] !== undefined && { checksBackups: true }),
   };
 }
 

@@ -4,7 +4,7 @@ import {
   SECRETS,
   STATEFUL_SETS,
   USUAL_TLS_KEYS,
-  awaitsRestore,
+  needsRestore,
   configurationId,
   parseRecord,
   usedGeneration,
@@ -184,7 +184,7 @@ export async function readPolicyMaps(api: Api, kit: KitFile): Promise<Snapshot['
 /** Certificates are renewed even if the ConfigMap is invalid. The members report that. */
 export function isPlaceholder(record: ConfigMap): boolean {
   try {
-    return awaitsRestore(parseRecord(record, ''));
+    return needsRestore(parseRecord(record, ''));
   } catch {
     return false;
   }

@@ -64,6 +64,16 @@ scenario(
       await db.plugin('restore', older.name, '--yes');
       db.expectRestored({ from: older.revision, to: seen });
     });
+
+    const latest = await backUp(db);
+    await db.step('lose the cluster state too, and restore', { disruption: 'outage' }, async () => {
+      await loseVolumes(db, ALL_MEMBERS);
+      const seen = Math.max(...db.acknowledged);
+      await db.namespace.run('delete', 'configmap', 'binnacle-cluster');
+      await db.namespace.untilEvent('BackupsFound');
+      await db.plugin('restore', latest.name, '--yes');
+      db.expectRestored({ from: latest.revision, to: seen });
+    });
   },
 );
 

@@ -70,6 +70,22 @@ test('a clone starts from the archive, and after a total loss from its own compr
   expect(await startAndWrite('more')).toEqual(['from-prod', 'from-staging']);
 });
 
+test('a new cluster does not start empty beside its backups, unless it is told to', async () => {
+  const backup = { destination: { kind: 'directory', path: 'backups' } };
+  configure('shop', { backup });
+  using client = new Client({ endpoints: [`http://${HOST}:${PORT}`] });
+  await binnacle('up', '--detach');
+  await client.put('key', 'value');
+  await binnacle('backup', 'save');
+  await binnacle('stop');
+  fs.rmSync(join(directory, '.binnacle'), { recursive: true });
+  for (let i = 0; i < 2; i++)
+    await expect(binnacle('up', '--detach')).rejects.toThrow(/has backup .*backup\.startEmpty/s);
+  configure('shop', { backup: { ...backup, startEmpty: true } });
+  await binnacle('up', '--detach');
+  expect(await client.get('key')).toBeUndefined();
+}, 120_000);
+
 test('no member starts when there is nothing to restore', async () => {
   configure('shop', { bootstrap: { from: { destination: { kind: 'directory', path: '.' } } } });
   await expect(binnacle('up', '--detach')).rejects.toThrow(/Failed to restore bootstrap\.from/);

@@ -3,7 +3,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitAtMost, backoffDelayMs, messageOf } from '../../base/index.ts';
 import { realClock } from '../../platform/real-clock.ts';
-import { BackupError, DeniedError, ImmutableError, isBackupError } from '../errors.ts';
+import {
+  BackupError,
+  DeniedError,
+  ImmutableError,
+  NoDestinationError,
+  isBackupError,
+} from '../errors.ts';
 import { IdentityError, oneLine, type CloudClient, type CloudService } from './cloud-service.ts';
 import { networkHint, proxyHint } from './network-hints.ts';
 
@@ -113,6 +119,7 @@ export class CloudRequests {
     const text = advice === undefined ? details : `${advice}. Details: ${details}`;
     // The error gets no `cause`, because the SDKs attach the request, which has the credentials.
     const problem = `cannot ${what} ${where}${route}: ${text}`;
+    if (status === 404) return new NoDestinationError(problem);
     return status === 403 ? new DeniedError(problem) : new BackupError('Destination', problem);
   }
 

@@ -13,7 +13,7 @@ import { mountProblem } from '../../kubeadm/mount.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
 import type { Destination, Listing, StoredObject } from './destination.ts';
 import { directoryListing } from './directory-listing.ts';
-import { BackupError, DeniedError } from '../errors.ts';
+import { BackupError, DeniedError, NoDestinationError } from '../errors.ts';
 import { backupOf } from '../manifest.ts';
 import { streamOf } from '../pieces.ts';
 
@@ -154,6 +154,7 @@ export class DirectoryDestination implements Destination {
     }
     const hint = HINTS[code ?? ''] ?? String(error);
     const problem = `cannot ${what} directory ${this.directory}: ${hint}`;
+    if (code === 'ENOENT') return new NoDestinationError(problem, cause);
     if (code === 'EACCES' || code === 'EPERM') return new DeniedError(problem, cause);
     return new BackupError('Destination', problem, cause);
   }

@@ -7,7 +7,7 @@ import {
   PODS,
   SPARE_ORDINAL,
   STATEFUL_SETS,
-  awaitsRestore,
+  needsRestore,
   isStandby,
   newestGeneration,
   nextChange,
@@ -124,7 +124,7 @@ export async function observeCluster<Kit extends ObjectName>(
     first: slots[0]!,
     change: nextChange({ set, members }),
     epoch: before === after ? before : undefined,
-    awaitsRestore: record !== undefined && awaitsRestore(record),
+    awaitsRestore: record !== undefined && needsRestore(record),
     isStandby: record !== undefined && isStandby(record),
   };
 }

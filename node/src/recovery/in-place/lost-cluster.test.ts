@@ -24,6 +24,13 @@ test('the first reachable empty pod bootstraps the placeholder', () => {
   });
 });
 
+test('a new cluster that waits beside its backups can be restored', () => {
+  const { placeholderGeneration: _, ...founding } = waiting;
+  const pods = [{ name: 'b-0', state: 'empty' } as const];
+  expect(lostClusterOf(founding, pods)).toBeUndefined();
+  expect(lostClusterOf({ ...founding, hold: 'backups' }, pods)?.needsBootstrap).toBe(true);
+});
+
 test('a running placeholder is reused, and a lost one is bootstrapped again', () => {
   expect(lost(waiting, 'decided', 'empty')).toMatchObject({ needsBootstrap: false });
   expect(lost(waiting, 'empty', 'empty')).toMatchObject({ needsBootstrap: true });

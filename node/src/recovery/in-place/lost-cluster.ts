@@ -56,7 +56,7 @@ export function lostClusterOf(
   record: ClusterRecord,
   pods: readonly PodState[],
 ): LostCluster | undefined {
-  if (record.state === 'founding' && !awaitsRestore(record)) return undefined;
+  if (record.state === 'founding' && !awaitsRestore(record) && !record.hold) return undefined;
   const named = (wanted: PodState['state']): string[] =>
     pods.filter(({ state }) => state === wanted).map(({ name }) => name);
   const hasPlaceholder = awaitsRestore(record) && named('decided').includes(record.founder);

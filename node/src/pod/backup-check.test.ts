@@ -1,0 +1,50 @@
+import { expect, test } from 'vitest';
+import { withStandby } from './decide-standby.ts';
+import { decide } from './decide.ts';
+import type { Situation } from './situation.ts';
+import {
+  EMPTY,
+  HOLDING,
+  SILENT,
+  codeOf,
+  data,
+  decided,
+  peers,
+  record,
+  running,
+  situation,
+} from './testing/situations.ts';
+
+const checked = (more: Partial<Situation>) => decided({ checksBackups: true, ...more });
+const held = (hold: 'unchecked' | 'backups') => record({ state: 'founding', hold });
+
+test('a new cluster bootstraps only after the check has found no backups', () => {
+  expect(checked({ record: undefined })).toBe('check-backups');
+  for (const ordinal of [0, 1]) {
+    expect(checked({ record: held('unchecked'), ordinal })).toBe('wait CheckingBackups');
+    expect(checked({ record: held('backups'), ordinal })).toBe('refuse BackupsFound');
+  }
+  expect(checked({ record: record({ state: 'founding' }) })).toBe('create');
+});
+
+test.each(['unchecked', 'backups'] as const)('a setting ends the hold: %s', (hold) => {
+  expect(checked({ record: held(hold), checksBackups: false })).toBe('create');
+  expect(checked({ record: held(hold), bootstrapMembers: 3 })).toBe('bootstrap');
+});
+
+test('a standby does not wait for the check', () => {
+  const each = situation({ record: undefined, checksBackups: true });
+  const decision = withStandby(decide(each), each, { hasCopy: false, hasSource: true });
+  expect(decision.kind).toBe('create-standby');
+});
+
+test('it replaces every empty start, and no other decision', () => {
+  const states = [EMPTY, HOLDING, SILENT, running()];
+  for (const known of [undefined, record()])
+    for (const disk of [{ kind: 'empty' } as const, data()])
+      for (const pair of states.flatMap((a) => states.map((b) => peers(a, b)))) {
+        const each = situation({ record: known, disk, peers: pair });
+        const usual = codeOf(decide(each));
+        expect(checked(each)).toBe(usual === 'create' ? 'check-backups' : usual);
+      }
+});
