@@ -57,6 +57,8 @@ export interface Caller {
 
 export class Transport implements Caller {
   readonly pool: EndpointPool;
+  /** Sent with every call. */
+  readonly headers = new Map<string, string>();
   readonly #tokens: TokenSource;
   readonly #closing = new AbortController();
   readonly closed: AbortSignal = this.#closing.signal;
@@ -98,7 +100,7 @@ export class Transport implements Caller {
         serializer(method.request),
         deserializer(method.response),
         request,
-        metadataWith(token),
+        metadataWith(token, this.headers),
         options.timeoutMs === undefined ? {} : grpcOptions(deadlineMs),
       ),
     );
@@ -115,7 +117,7 @@ export class Transport implements Caller {
   ): Promise<OpenStream<Req, Res>> {
     const endpoint = await this.pool.ready(Infinity, signal);
     const token = await unlessAborted(this.#tokens.current(Date.now() + this.timeoutMs), signal);
-    const metadata = metadataWith(token);
+    const metadata = metadataWith(token, this.headers);
     metadata.set('hasleader', 'true');
     const call = endpoint.channel.start((grpc) =>
       grpc.makeBidiStreamRequest(
@@ -167,7 +169,8 @@ export class Transport implements Caller {
         attempts.sentMs = performance.now();
       }
       try {
-        return await callOnce(endpoint, method, request, { token, deadlineMs, signal });
+        const metadata = metadataWith(token, this.headers);
+        return await callOnce(endpoint, method, request, { metadata, deadlineMs, signal });
       } catch (error) {
         if (signal?.aborted) throw signal.reason;
         this.#blame(endpoint, error);
@@ -194,7 +197,7 @@ export class Transport implements Caller {
 }
 
 interface OnceOptions {
-  readonly token: string | undefined;
+  readonly metadata: Metadata;
   /** On the Date.now() clock. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
@@ -204,7 +207,7 @@ function callOnce<Req, Res>(
   endpoint: Endpoint,
   method: Method<Req, Res>,
   request: Req,
-  { token, deadlineMs, signal }: OnceOptions,
+  { metadata, deadlineMs, signal }: OnceOptions,
 ): Promise<Res> {
   return new Promise((resolve, reject) => {
     const call = endpoint.channel.start((grpc) =>
@@ -213,7 +216,7 @@ function callOnce<Req, Res>(
         serializer(method.request),
         deserializer(method.response),
         request,
-        metadataWith(token),
+        metadata,
         grpcOptions(deadlineMs),
         (error, response) => {
           unsubscribe();
@@ -233,8 +236,9 @@ function grpcOptions(deadlineMs: number): GrpcCallOptions {
     : {};
 }
 
-function metadataWith(token: string | undefined): Metadata {
+function metadataWith(token: string | undefined, headers: ReadonlyMap<string, string>): Metadata {
   const metadata = new Metadata();
+  for (const [name, value] of headers) metadata.set(name, value);
   // Lets a member that cannot serve reject a call or end a stream, which then moves to another one.
   metadata.set('binnacle-reopens', 'true');
   if (token !== undefined) metadata.set('token', token);

@@ -123,8 +123,8 @@ export class MemberInstance {
     const { member, isServing } = this.running;
     if (this.stopping.signal.aborted) return 'the member is stopping';
     if (!isServing) return 'the member has not caught up with the cluster yet';
-    const { ownFault } = member.progress;
-    if (ownFault !== undefined) return ownFault;
+    const { readyProblem } = member.progress;
+    if (readyProblem !== undefined) return readyProblem;
     const own = member.membership.get(member.localId);
     if (own === undefined) return 'the member is not part of the cluster';
     return own.isLearner ? 'the member is a learner and is still catching up' : undefined;

@@ -142,7 +142,7 @@ export const STATES = {
     'save the readable keys with `binnacle util salvage`. Then restore them, or the newest backup or archive point with `binnacle restore --in-place --no-safety-backup`; see docs/tasks/data-corruption.md',
   ),
   'no-majority': critical(
-    'has data that no majority confirms, so it provides no snapshot or backup',
+    'has data that no majority confirms, so it provides no snapshot or backup, and serves no clients if the others agree',
     'nothing is overwritten until you compare the members and choose; see docs/alerts/data-no-majority.md',
   ),
   'apply-backlog': critical(

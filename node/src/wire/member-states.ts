@@ -150,3 +150,6 @@ const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
 
 const textOf = (value: unknown): string =>
   typeof value === 'string' ? value.slice(0, MAX_DETAIL_CHARACTERS) : '';
+
+/** With this header, a member that a majority contradicts still serves a read. */
+export const UNCONFIRMED_HEADER = 'binnacle-unconfirmed';

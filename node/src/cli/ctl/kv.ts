@@ -1,6 +1,8 @@
 // get, put, del and compaction.
 import { deadlineExceeded, MAX_TIMER_MS } from '../../client/abort.ts';
 import { toClientError } from '../../client/errors.ts';
+import type { Transport } from '../../client/transport.ts';
+import { UNCONFIRMED_HEADER } from '../../wire/member-states.ts';
 import { KVService, RangeResponse, type RangeRequest } from '../../wire/gen/rpc.ts';
 import { exactly, type Command } from '../../terminal/commands.ts';
 import { UsageError } from '../../terminal/errors.ts';
@@ -30,7 +32,13 @@ export const KV_COMMANDS: readonly Command[] = [
     parameters: '<key> [range_end]',
     summary: 'Read one key, or all keys in a range',
     examples: ['binnacle ctl get /config/color', 'binnacle ctl get /config/ --prefix --keys-only'],
-    flags: GET_FLAGS,
+    flags: [
+      ...GET_FLAGS,
+      boolFlag(
+        'unconfirmed',
+        'Read from a member even if a majority has different data. Use only to compare the members.',
+      ),
+    ],
     run: inFormats(FORMATS, get),
   },
   {
@@ -80,7 +88,12 @@ async function get(args: readonly string[], flags: Flags): Promise<void> {
   if (valueOnly && format !== 'simple')
     throw new UsageError(`--print-value-only has no effect with -w ${format}; remove one of them`);
   const parts: Uint8Array[] = [];
-  if (!flags.bool('stream')) parts.push(await unaryCall(flags, RANGE, request, 'repeatable'));
+  if (!flags.bool('stream'))
+    parts.push(
+      await withReader(flags, (transport) =>
+        transport.unary(RANGE, request, { retry: 'repeatable' }),
+      ),
+    );
   else
     await readStream(flags, request, (part) => {
       // The other formats start with the header, which is in the last part.
@@ -88,6 +101,13 @@ async function get(args: readonly string[], flags: Flags): Promise<void> {
       else parts.push(part);
     });
   showRange(flags, lazyRange(parts), valueOnly);
+}
+
+function withReader<T>(flags: Flags, work: (transport: Transport) => Promise<T>): Promise<T> {
+  return withTransport(flags, (transport) => {
+    if (flags.bool('unconfirmed')) transport.headers.set(UNCONFIRMED_HEADER, 'true');
+    return work(transport);
+  });
 }
 
 export function showRange(flags: Flags, response: LazyRange, valueOnly = false): void {
@@ -105,7 +125,7 @@ function readStream(
   request: RangeRequest,
   use: (part: Uint8Array) => void,
 ): Promise<void> {
-  return withTransport(flags, async (transport) => {
+  return withReader(flags, async (transport) => {
     const stream = await transport.serverStream(RANGE_STREAM, request, {});
     const timeoutMs = Math.min(transport.timeoutMs, MAX_TIMER_MS);
     const timer = setTimeout(() => stream.destroy(deadlineExceeded()), timeoutMs);

@@ -1,17 +1,20 @@
 // Compares this member's database with its peers' after a start and periodically. This finds what
 // checksums cannot: damage to a page without a checksum, faulty memory and bugs. A member that
-// differs raises an alert and provides no copies, but only an operator can decide whose data is
-// correct.
+// differs raises an alert and provides no copies, and one that a majority contradicts serves no
+// clients. Only an operator can decide whose data is correct.
 import { NO_MEMBER, durationText, messageOf, pause, type Timer } from '../../base/index.ts';
 import type { CheckedMember, PeerQueries } from '../deps.ts';
 import { Comparer, type Comparison } from './comparer.ts';
 import { isDamage } from './damage.ts';
 import { Hasher } from './hasher.ts';
+import { OutvotedParts } from './outvoted-parts.ts';
 import { STATE_PARTS, partText, type Part } from './parts.ts';
 import type { Scrubber } from './scrubber.ts';
 
 const RETRY_MS = 1_000;
 const MAX_RETRY_MS = 30_000;
+/** An outvoted member serves nobody, so it looks sooner whether the others have been rebuilt. */
+const MAX_OUTVOTED_RETRY_MS = 3_000;
 /** Attempts at a part that keeps changing, such as the revision under load. */
 const CHANGED_ATTEMPTS = 3;
 /** How long a snapshot or a backup waits for enough members to respond. */
@@ -22,6 +25,8 @@ const MAX_SUSPECTS = 8;
 
 export interface ComparisonHooks {
   readonly onNoMajority?: ((reason: string) => void) | undefined;
+  /** Called repeatedly while a majority contradicts this member. */
+  readonly whileOutvoted?: () => void;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -34,6 +39,7 @@ export type Health = 'verified' | 'unverified' | 'suspect';
 
 export class DataCheck {
   readonly hasher: Hasher;
+  readonly outvoted: OutvotedParts;
   /** When a check last confirmed the whole database, in Unix milliseconds. */
   verifiedAtMs: number | undefined;
   private readonly member: CheckedMember;
@@ -44,6 +50,7 @@ export class DataCheck {
   private readonly suspects = new Map<string, Difference | undefined>();
   /** The parts whose difference was confirmed and reported. */
   private readonly reported = new Set<string>();
+  private recorded: readonly Part[] = [];
   private verification: Promise<Health> | undefined;
   private verificationEndMs = Infinity;
   private timer: Timer | undefined;
@@ -58,16 +65,23 @@ export class DataCheck {
     this.member = member;
     this.hooks = hooks;
     this.hasher = new Hasher(member, scrubber);
+    this.outvoted = new OutvotedParts(member);
     const deps = { member, calls, hasher: this.hasher };
     this.background = new Comparer(deps, false);
     this.urgent = new Comparer(deps, true);
   }
 
   get hasNoMajority(): boolean {
-    return this.reported.size > 0;
+    return this.reported.size > 0 || !this.outvoted.isEmpty;
+  }
+
+  /** Call before the member serves. */
+  async load(): Promise<void> {
+    this.recorded = await this.outvoted.load();
   }
 
   start(): void {
+    for (const part of this.recorded) this.investigate(part);
     void this.run();
   }
 
@@ -103,7 +117,9 @@ export class DataCheck {
   }
 
   get isSuspect(): boolean {
-    return this.isStopped || [...this.suspects.values()].some(isDifference);
+    return (
+      this.isStopped || !this.outvoted.isEmpty || [...this.suspects.values()].some(isDifference)
+    );
   }
 
   private async run(): Promise<void> {
@@ -117,7 +133,7 @@ export class DataCheck {
     }
     const { dataCheckIntervalMs } = member.config;
     if (!this.isStopped && dataCheckIntervalMs > 0)
-      this.timer = clock.after(dataCheckIntervalMs, () => this.start());
+      this.timer = clock.after(dataCheckIntervalMs, () => void this.run());
   }
 
   private async pass(comparer: Comparer): Promise<Health> {
@@ -179,13 +195,21 @@ export class DataCheck {
       const { verdict, hashes } = await this.compare(comparer, part, false);
       if (verdict === 'agrees' || this.isStopped) break;
       if (isDifference(verdict)) {
-        if (before !== undefined && !this.reported.has(name)) this.report(verdict, name, hashes);
+        const isNews = verdict === 'outvoted' && !this.outvoted.has(part);
+        if (before !== undefined && isNews) await this.outvoted.add(part);
+        if (before !== undefined && (isNews || !this.reported.has(name)))
+          this.report(verdict, name, hashes);
         this.suspects.set(name, verdict);
       }
-      await pause(world.clock, backoffMs(attempt));
+      if (this.outvoted.has(part)) this.hooks.whileOutvoted?.();
+      const limitMs = this.outvoted.has(part) ? MAX_OUTVOTED_RETRY_MS : MAX_RETRY_MS;
+      await pause(world.clock, Math.min(backoffMs(attempt), limitMs));
     }
     this.suspects.delete(name);
-    if (this.reported.delete(name) && !this.isStopped)
+    if (this.isStopped) return;
+    const wasKnown = this.reported.delete(name) || this.outvoted.has(part);
+    await this.outvoted.delete(part);
+    if (wasKnown)
       logger.info("data check resolved; a majority has this member's data", { part: name });
   }
 
@@ -194,7 +218,9 @@ export class DataCheck {
       difference === 'outvoted'
         ? 'the other members have different data, but theirs may be copies of one damaged file'
         : 'no majority has the same data';
-    const reason = `${this.member.config.name} cannot confirm ${name}: ${why} (hashes: ${hashes}). No checksum shows who is right, so nothing is rebuilt, and this member provides no snapshot or backup. Follow the runbook for BinnacleDataNoMajority to compare the members and choose`;
+    const withheld =
+      difference === 'outvoted' ? 'serves no clients' : 'provides no snapshot or backup';
+    const reason = `${this.member.config.name} cannot confirm ${name}: ${why} (hashes: ${hashes}). No checksum shows who is right, so nothing is rebuilt, and this member ${withheld}. Follow the runbook for BinnacleDataNoMajority to compare the members and choose`;
     this.reported.add(name);
     this.member.logger.error('data check found no majority', { reason });
     this.hooks.onNoMajority?.(reason);

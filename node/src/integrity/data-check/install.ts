@@ -15,6 +15,7 @@ import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { Snapshot } from '../../wire/gen/raft.ts';
 import { dataPaths, type ServerConfig } from '../../server-flags/index.ts';
 import { isDamage } from './damage.ts';
+import { outvotedPath } from './outvoted-parts.ts';
 import { Quarantine } from './quarantine.ts';
 
 export interface InstallDeps {
@@ -55,6 +56,7 @@ export async function installCopy(deps: InstallDeps): Promise<boolean> {
   }
   await quarantine.lift();
   await quarantine.keepDatabase();
+  if (await disk.exists(outvotedPath(paths))) await disk.remove(outvotedPath(paths));
   const files = new SnapshotFiles(disk, paths.snapDir, logger);
   // Delete received snapshots, because the next start would use one instead of the copy.
   await files.releaseDatabases(Infinity);

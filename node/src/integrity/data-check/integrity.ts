@@ -39,10 +39,19 @@ export class Integrity {
     };
     if (!member.config.dataCheck) return;
     this.repair = new Repair(member, calls, scrubber);
-    const check = (this.check = new DataCheck(member, calls, scrubber, hooks));
+    // The leader responds for the others about leases.
+    const own = { ...hooks, whileOutvoted: () => this.stepDown() };
+    const check = (this.check = new DataCheck(member, calls, scrubber, own));
     this.endpoints = dataCheckEndpoints(member, check, (isChosen) =>
       isChosen ? this.damageText : this.objection(true),
     );
+  }
+
+  /** What a majority has contradicted in this member's database. Wrong passwords matter most. */
+  get outvoted(): 'passwords' | 'data' | undefined {
+    const parts = this.check?.outvoted;
+    if (parts === undefined || parts.isEmpty) return undefined;
+    return parts.has({ name: 'passwords' }) ? 'passwords' : 'data';
   }
 
   start(): void {

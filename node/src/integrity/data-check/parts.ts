@@ -69,7 +69,7 @@ export function hashRequestIn(body: Uint8Array): HashRequest | undefined {
   return { part, index, compactRevision, hash, salts, isUrgent: isUrgent === true };
 }
 
-function partIn({ name, from, to }: Readonly<Record<string, unknown>>): Part | undefined {
+export function partIn({ name, from, to }: Readonly<Record<string, unknown>>): Part | undefined {
   if (name === 'keys')
     return isInteger(from) && isInteger(to) && from >= 0 && to > from
       ? { name, from, to }

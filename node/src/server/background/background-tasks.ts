@@ -43,8 +43,9 @@ export class BackgroundTasks {
     });
     if (hooks === undefined) return;
     this.integrity = new Integrity(member, boot, calls, hooks);
-    const { scrubber } = this.integrity;
-    member.progress.hasOwnDamage = () => scrubber.damage !== undefined;
+    const { integrity } = this;
+    member.progress.hasOwnDamage = () => integrity.scrubber.damage !== undefined;
+    member.progress.outvoted = () => integrity.outvoted;
     this.endpoints = this.integrity.endpoints;
     this.tasks.push(this.integrity);
   }
@@ -55,6 +56,7 @@ export class BackgroundTasks {
    */
   async checkBeforeServing(): Promise<void> {
     const { boot, member } = this;
+    await this.integrity?.check?.load();
     const holdsData = boot.snapshotIndex + boot.consistentIndex.index > 0;
     if (member.config.featureGates.initialCorruptCheck && holdsData)
       await this.corruption.beforeServing();

@@ -23,7 +23,9 @@ import {
 import { encode } from '../../wire/index.ts';
 import type { Member } from '../member/member.ts';
 import { neverSent } from '../member/proposals.ts';
+import type { Outvoted } from '../progress/progress.ts';
 import { comesBack, knownClientOf } from './known-clients.ts';
+import { checkOutvoted } from './outvoted-guard.ts';
 import { Returns } from './returns.ts';
 import { SteppedDown, belongsToSuccessor } from './stepped-down.ts';
 
@@ -63,6 +65,7 @@ export class Failover {
   /** The clients whose streams were ended, until the member serves and has a leader again. */
   private readonly moved = new Set<string>();
   private leaderlessMs = 0;
+  private wasOutvoted = false;
 
   constructor(member: Member) {
     this.member = member;
@@ -78,6 +81,8 @@ export class Failover {
       const { state, progress } = this.member;
       if (state.stepDown.current !== undefined && belongsToSuccessor(call))
         return this.steppedDown.reject(method, call, request);
+      const outvoted = progress.outvoted();
+      if (outvoted !== undefined) return this.admitWhileOutvoted(method, call, request, outvoted);
       const isWell = progress.obstacle === undefined && this.moved.size === 0;
       return isWell ? undefined : this.admit(method, call, request);
     });
@@ -95,6 +100,23 @@ export class Failover {
   reopenStreams(isSelected: (call: CallContext) => boolean): void {
     for (const [call, end] of this.streams)
       if (isSelected(call) && comesBack(call)) end(neverSent());
+  }
+
+  /** Unlike a member that is cut off, this one serves no local reads, and no client that stays. */
+  private async admitWhileOutvoted(
+    method: Registration,
+    call: CallContext,
+    request: unknown,
+    outvoted: Outvoted,
+  ): Promise<undefined> {
+    try {
+      checkOutvoted(call, outvoted, this.member.config.name);
+      return undefined;
+    } catch (error) {
+      // Known clients repeat a write on another member only after the usual rejection.
+      await this.admit(method, call, request);
+      throw error;
+    }
   }
 
   private admit(
@@ -172,6 +194,7 @@ export class Failover {
     const { leader, config, logger } = this.member;
     this.leaderlessMs = leader === NO_MEMBER ? this.leaderlessMs + config.heartbeatIntervalMs : 0;
     this.returns.forgetEnded();
+    this.noteOutvoted();
     if (reason === undefined && leader !== NO_MEMBER && this.moved.size > 0) this.moved.clear();
     if (reason === this.reason) return;
     this.reason = reason;
@@ -183,8 +206,19 @@ export class Failover {
     this.moveRunningCalls();
   }
 
+  /** Ends every open call, because watches and waits for a lock read the database too. */
+  private noteOutvoted(): void {
+    const isOutvoted = this.member.progress.outvoted() !== undefined;
+    if (isOutvoted && !this.wasOutvoted) this.endAllCalls();
+    this.wasOutvoted = isOutvoted;
+  }
+
   private onStepDown({ successor }: StepDown): void {
     this.member.logger.warn('the cluster has stepped down, and serves no clients', { successor });
+    this.endAllCalls();
+  }
+
+  private endAllCalls(): void {
     for (const end of this.streams.values()) end(neverSent());
     this.disconnect?.();
   }

@@ -21,8 +21,12 @@ const OBSTACLES = {
   cutOff: 'the member cannot reach a quorum',
   behind: 'the member does not receive the entries that the cluster commits',
   forwarding: 'large writes from this member do not reach the leader',
+  outvoted: 'a majority of the members has different data',
 } as const;
 const NO_COMMIT = 'the cluster does not commit writes';
+
+/** What a majority has contradicted in the member's database. */
+export type Outvoted = 'passwords' | 'data';
 
 export type Links = Pick<
   Router,
@@ -62,6 +66,8 @@ export class Progress {
   readonly onUpdate = new Set<() => void>();
   /** Set by the scrub: whether it has found damage in the database that is in use. */
   hasOwnDamage = (): boolean => false;
+  /** Set by the data check. */
+  outvoted = (): Outvoted | undefined => undefined;
   private readonly deps: ProgressDeps;
   private readonly electionTicks: number;
   private readonly lag: Lag;
@@ -130,9 +136,14 @@ export class Progress {
     return this.cannotForward ? OBSTACLES.forwarding : undefined;
   }
 
+  /** Why a load balancer should skip this member. An outvoted one still advances. */
+  get readyProblem(): string | undefined {
+    return this.outvoted() === undefined ? this.ownFault : OBSTACLES.outvoted;
+  }
+
   /** Why health checks fail. An ordinary election does not fail them. */
   get healthProblem(): string | undefined {
-    const problem = this.ownFault ?? this.obstacle;
+    const problem = this.readyProblem ?? this.obstacle;
     if (problem !== undefined) return problem;
     const isLeaderless = this.leaderlessTicks >= NO_COMMIT_ELECTIONS * this.electionTicks;
     return isLeaderless || this.isCommitStalled ? NO_COMMIT : undefined;
@@ -153,9 +164,10 @@ export class Progress {
     return !isBroken && this.of(id) === 'advancing';
   }
 
-  /** Whether the member knows that its database is damaged. etcd does not report it. */
+  /** Whether the member knows that its database is damaged or outvoted. etcd does not report it. */
   isDamaged(id: MemberId): boolean {
-    if (id === this.deps.membership.localId) return this.hasOwnDamage();
+    if (id === this.deps.membership.localId)
+      return this.hasOwnDamage() || this.outvoted() !== undefined;
     return this.links?.isReportedDamaged(id) === true;
   }
 
@@ -225,6 +237,7 @@ export class Progress {
   }
 
   private findObstacle(): string | undefined {
+    if (this.outvoted() !== undefined) return OBSTACLES.outvoted;
     if (this.isBacklogFull) return OBSTACLES.disk;
     if (this.isolation.isCutOff) return OBSTACLES.cutOff;
     if (this.lag.isBehind) return OBSTACLES.behind;

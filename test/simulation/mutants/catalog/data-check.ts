@@ -26,9 +26,9 @@ export const dataCheckMutants: readonly Mutant[] = [
     name: 'outvoted-member-is-rebuilt',
     bug: 'A member takes being outvoted as evidence of damage (invariant 1).',
     file: 'integrity/data-check/integrity.ts',
-    find: 'new DataCheck(member, calls, scrubber, hooks)',
+    find: 'new DataCheck(member, calls, scrubber, own)',
     replace:
-      'new DataCheck(member, calls, scrubber, { ...hooks, onNoMajority: (why) => scrubber.report(why) })',
+      'new DataCheck(member, calls, scrubber, { ...own, onNoMajority: (why) => scrubber.report(why) })',
   },
   {
     ...foundBy('rot-backup'),
