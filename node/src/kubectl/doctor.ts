@@ -10,6 +10,7 @@ import type { PrintedSet } from './objects.ts';
 import { gatherReconcilerState } from './reconciler-state.ts';
 import { reconcilerFindings } from '../status/reconciler.ts';
 import { execIn } from './exec.ts';
+import { withoutSecrets } from './secret-arguments.ts';
 import type { Screen } from './screen.ts';
 import type { Finding } from '../status/finding.ts';
 
@@ -46,7 +47,8 @@ export async function runDoctor(
         : `\`${kubectl.command} describe pods -l ${selectorOf(name)}\``,
     });
   } else {
-    const { code, stdout, stderr } = await kubectl.tryInPod(pod, ['doctor', ...args]);
+    const command = await withoutSecrets(kubectl, pod, ['doctor', ...args]);
+    const { code, stdout, stderr } = await kubectl.tryInPod(pod, command);
     process.stderr.write(stderr.replace(/^command terminated with exit code \d+\n/m, ''));
     // A usage error.
     if (code > 1) return code;

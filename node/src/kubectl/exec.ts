@@ -4,6 +4,7 @@ import { Problem } from '../terminal/problem.ts';
 import type { Target } from './cluster-operations.ts';
 import type { Kubectl } from './kubectl.ts';
 import { reachablePod } from './member-pod.ts';
+import { withoutSecrets } from './secret-arguments.ts';
 
 /** @throws Problem when no member pod can be reached */
 export async function memberPod({ name, kubectl, commandLine: toType }: Target): Promise<string> {
@@ -13,7 +14,12 @@ export async function memberPod({ name, kubectl, commandLine: toType }: Target):
 }
 
 /** @returns the exit code of the command */
-export function execIn(kubectl: Kubectl, pod: string, args: readonly string[]): Promise<number> {
+export async function execIn(
+  kubectl: Kubectl,
+  pod: string,
+  given: readonly string[],
+): Promise<number> {
+  const args = await withoutSecrets(kubectl, pod, given);
   const hasTerminal = process.stdin.isTTY && process.stdout.isTTY;
   const exec = ['exec', hasTerminal ? '-it' : '-i', pod, '-c', 'binnacle', '--'];
   const child = spawn('kubectl', kubectl.line([...exec, 'binnacle', ...args]), {

@@ -59,7 +59,8 @@ export async function deleteSecret(
 }
 
 /** NAME:PASSWORD@ before the host, or a signature or token in the query. */
-const URL_CREDENTIALS = /(^|:\/\/)[^/:]*:(?!\/\/).*@|[?&][\w-]*(sig|secret|token|password)\w*=/i;
+export const URL_CREDENTIALS =
+  /(^|:\/\/)[^/:]*:(?!\/\/).*@|[?&][\w-]*(sig|secret|token|password)\w*=/i;
 
 /**
  * Binnacle reads no credentials from a URL, but the failed Job would still show them.

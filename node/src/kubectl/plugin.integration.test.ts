@@ -1,9 +1,11 @@
 // Tests `kubectl binnacle` with a fake kubectl that records its calls.
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { runPlugin } from './plugin.ts';
+
+const MAIN = join(import.meta.dirname, '../cli/main.ts');
 
 let directory: string;
 let told = '';
@@ -23,6 +25,9 @@ case "$*" in
 *"get statefulsets"*) echo '${sets}' ;;
 *"get pods"*) echo '${JSON.stringify({ items: pods })}' ;;
 *exec*console*) echo 'Binnacle console: http://127.0.0.1:4567/token/'; cat; echo over >> '${directory}/log' ;;
+*exec*hidden-arguments*)
+  while [ "$1" != -- ]; do shift; done; shift 2
+  exec '${process.execPath}' '${MAIN}' "$@" >> '${directory}/output' 2>&1 ;;
 *exec*) exit 3 ;;
 *port-forward*) echo 'Forwarding from 127.0.0.1:4567'; exec sleep 60 ;;
 esac
@@ -57,6 +62,17 @@ test('ctl runs in a ready member pod with all its flags, and returns its exit st
     /^-n db exec -it? a-1 -c binnacle -- binnacle ctl get x --prefix -o json -- -n$/,
   );
   expect(process.exitCode).toBe(3);
+});
+
+test('a password reaches the command in the pod, but not the arguments of kubectl', async () => {
+  standIn(['a']);
+  // The command repeats an unknown flag, which shows that it has arrived.
+  await runPlugin(['ctl', '--user', 'root:s3cret', 'get', 'x', '--user=a:s3cret', '--my-token=b']);
+  expect(readFileSync(join(directory, 'log'), 'utf8')).not.toMatch(/s3cret|my-token/);
+  const [, id] = /hidden-arguments (\S+) ctl --user \(hidden\) get x/.exec(lastCall()) ?? [];
+  expect(id).toHaveLength(36);
+  expect(readFileSync(join(directory, 'output'), 'utf8')).toContain('my-token');
+  expect(existsSync(`/dev/shm/binnacle-hidden-arguments-${id}`)).toBe(false);
 });
 
 test("the namespace is that of the kubeconfig's context", async () => {
