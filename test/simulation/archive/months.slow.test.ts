@@ -3,7 +3,12 @@
 import { expect, test } from 'vitest';
 import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import { CLOCK_STEPS, checkWindow } from './months/clocks.ts';
-import { checkListedPoints, checkSilentChoices, checkStatus } from './months/invariants.ts';
+import {
+  checkListedPoints,
+  checkSilentChoices,
+  checkStatus,
+  restore,
+} from './months/invariants.ts';
 import { DAY_MS, Site } from './months/site.ts';
 import { STEPS, passDays } from './months/steps.ts';
 
@@ -76,5 +81,27 @@ test.each(SEEDS)(
       console.error(site.journal.slice(-200).join('\n'));
       throw error;
     }
+  },
+);
+
+test.each([70_000, 20 * 60_000])(
+  'a time is restored from an outage of the archiver that lasts %i ms, although nothing is written afterwards',
+  async (outageMs) => {
+    const site = new Site(FIRST);
+    site.promote(await site.startCluster());
+    await site.wait(20_000);
+    await site.write(2);
+    await site.wait(3_000);
+    site.archiver.kill();
+    await site.write(1);
+    await site.wait(1_000);
+    const timeMs = site.nowMs;
+    await site.wait(1_000);
+    await site.write(1);
+    await site.wait(outageMs);
+    site.archiver = site.startArchiver();
+    await site.wait(10_000);
+    const { state } = await restore(site, { time: new Date(timeMs) });
+    expect(site.production.model.statesAt(timeMs)).toContainEqual(state);
   },
 );

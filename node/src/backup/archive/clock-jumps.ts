@@ -6,6 +6,9 @@ import type { Segment } from './timeline.ts';
 /** A smaller difference is ordinary skew. `doctor` and etcd accept the same between members. */
 export const ORDINARY_SKEW_MS = 1_000;
 
+/** An upload that is this much later than earlier ones may be of a clock that fell behind unseen. */
+export const SUSPECT_LAG_MS = 60_000;
+
 export const goesBack = (fromMs: number, toMs: number): boolean => fromMs - toMs > ORDINARY_SKEW_MS;
 
 /**

@@ -3,6 +3,7 @@ import { IDLE_TIMESTAMP_MS, timestampOf } from '../../apply/index.ts';
 import type { Clock } from '../../base/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
 import { BackupError, unlessImmutable } from '../errors.ts';
+import { SUSPECT_LAG_MS } from './clock-jumps.ts';
 import type { ArchiveContext } from './context.ts';
 import { pauseObject, segmentObject, type Pause, type Point } from './names.ts';
 import { Intervals } from './pauses.ts';
@@ -38,6 +39,8 @@ export class LogStream {
   private readonly onSegment: (segment: Segment) => void;
   /** Entries that were read but not uploaded. The first is the entry at `tail`. */
   private pending: Entry[] = [];
+  /** The end of the last segment, unless that was uploaded only for an acknowledgement. */
+  private unacknowledged: Point | undefined;
 
   constructor(
     context: ArchiveContext,
@@ -47,7 +50,7 @@ export class LogStream {
   ) {
     this.context = context;
     this.timeline = timeline;
-    this.tail = tail;
+    this.tail = this.unacknowledged = tail;
     this.onSegment = onSegment;
   }
 
@@ -65,10 +68,22 @@ export class LogStream {
   private async uploadPending(): Promise<void> {
     const end = this.pending.findLastIndex((entry) => pointOf(entry) !== undefined);
     const entries = this.pending.slice(0, end + 1);
-    if (end > 0 && this.isWorthUploading(entries)) {
+    const isWorth = this.isWorthUploading(entries);
+    if (end > 0 && (isWorth || this.acknowledgesLateUpload(entries))) {
       await this.upload(entries);
+      this.unacknowledged = isWorth ? this.tail : undefined;
       this.pending = this.pending.slice(end);
     }
+  }
+
+  /** A restore to a time needs that entry to tell a late upload from a slow clock. */
+  private acknowledgesLateUpload(entries: readonly Entry[]): boolean {
+    const { unacknowledged: end } = this;
+    if (end === undefined) return false;
+    const first = entries
+      .flatMap((entry) => timestampOf(entry) ?? [])
+      .find(({ progress }) => progress.archivedIndex >= end.index);
+    return first !== undefined && first.timeMs - end.timeMs > SUSPECT_LAG_MS / 2;
   }
 
   private async fill(): Promise<Progress> {

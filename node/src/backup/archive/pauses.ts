@@ -22,6 +22,8 @@ const MANY_WRITES = 1_000;
 export interface Interval {
   readonly point: Point;
   readonly next: Point;
+  /** How far the leader knew the log to be archived at `point`. */
+  readonly archivedIndex: number;
   /** Archiving was turned off, or its hold time had expired. */
   readonly wasOff: boolean;
   /** The interval has writes, which may have been acknowledged at any time in it. */
@@ -53,7 +55,7 @@ export class Intervals {
       this.entryCount = 0;
       this.firstWrite = undefined;
       if (last === undefined) continue;
-      const { holdMs, reportedMs } = last.timestamp.progress;
+      const { holdMs, reportedMs, archivedIndex } = last.timestamp.progress;
       const wasOff = holdMs === 0 || next.timeMs > reportedMs + holdMs;
       const isLong = next.timeMs - last.point.timeMs > LONGEST_IDLE_MS;
       const isUntimed =
@@ -64,7 +66,8 @@ export class Intervals {
         hasLiveArchiver(last.point.timeMs, last.timestamp.progress) &&
         entryCount < MANY_WRITES;
       const isUnexplained = isLong && !isNewTerm && holdMs > 0;
-      intervals.push({ point: last.point, next, wasOff, isUntimed, wasStopped, isUnexplained });
+      const flags = { wasOff, isUntimed, wasStopped, isUnexplained };
+      intervals.push({ point: last.point, next, archivedIndex, ...flags });
     }
     return intervals;
   }

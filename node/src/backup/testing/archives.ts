@@ -23,6 +23,8 @@ export class TestLog {
   revision: number;
   lastIndex: number;
   term = 2;
+  /** What the next timestamps report. */
+  archivedIndex = 0;
 
   constructor(lastIndex = 0, revision = 1) {
     this.lastIndex = lastIndex;
@@ -51,7 +53,7 @@ export class TestLog {
       revision: this.revision,
       progress: {
         timeline: '',
-        archivedIndex: 0,
+        archivedIndex: this.archivedIndex,
         archivedMs: 0,
         writtenIndex: 0,
         pendingSinceMs: 0,

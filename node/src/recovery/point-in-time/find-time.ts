@@ -3,6 +3,7 @@
 // it. Every doubt is an error. docs/design/clocks.md has the rule.
 import {
   ORDINARY_SKEW_MS,
+  SUSPECT_LAG_MS,
   goesBack,
   pointBefore,
   stepBackMs,
@@ -19,9 +20,8 @@ import {
 import { readEntries } from '../../backup/archive/reader.ts';
 import type { Segment, Timeline } from '../../backup/archive/timeline.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
+import { keptTime, lagMsOf } from './late-upload.ts';
 
-/** An upload that is this much later than earlier ones may be of a clock that fell behind unseen. */
-const SUSPECT_LAG_MS = 60_000;
 const MAX_OFFERS = 3;
 
 export interface TimeMatch {
@@ -157,9 +157,6 @@ function intervalDoubt({ range, point, segment, interval }: Match, timeMs: numbe
     : undefined;
 }
 
-/** How long after its last timestamp a segment was uploaded. It is more if the clock is behind. */
-const lagMsOf = ({ modifiedAtMs, last }: Segment): number => modifiedAtMs - last.timeMs;
-
 const stepText = ({ first, last }: Segment): string =>
   `the leader's clock went back between revisions ${first.revision} and ${last.revision}`;
 
@@ -193,8 +190,10 @@ async function clockDoubt(
   const earlierLagMs = segments
     .slice(Math.max(stepAt, 0), at)
     .reduce((least, one) => Math.min(least, lagMsOf(one)), Infinity);
-  if (lagMsOf(segment) - Math.max(earlierLagMs, 0) > SUSPECT_LAG_MS)
-    return `the log around it was uploaded late, or the leader's clock had fallen behind`;
+  const toleranceMs = Math.max(earlierLagMs, 0) + SUSPECT_LAG_MS;
+  const read = (one: Segment) => intactIntervalsIn(source, timeline, one);
+  if (!(await keptTime(segment, segments.slice(at + 1), toleranceMs, read)))
+    return `the log around it was uploaded later than the leader's clock accounts for, so that clock may have fallen behind`;
   if (step === undefined) return undefined;
   const isShared = segments.some(
     (one, i) =>
@@ -212,13 +211,17 @@ function precedes(earlier: Timeline, later: Timeline, all: readonly Timeline[]):
   return previous !== undefined && (previous === earlier || precedes(earlier, previous, all));
 }
 
-/** A segment that cannot be read fails the restore only if the replay needs it. */
 async function hidesStep(source: ArchiveSource, timeline: Timeline, segment: Segment) {
+  const intervals = await intactIntervalsIn(source, timeline, segment);
+  return intervals.some(({ point, next }) => goesBack(point.timeMs, next.timeMs));
+}
+
+/** A segment that cannot be read fails the restore only if the replay needs it. */
+async function intactIntervalsIn(source: ArchiveSource, timeline: Timeline, segment: Segment) {
   try {
-    const intervals = await intervalsIn(source, timeline, segment);
-    return intervals.some(({ point, next }) => goesBack(point.timeMs, next.timeMs));
+    return await intervalsIn(source, timeline, segment);
   } catch (error) {
     if (!isBackupError(error) || error.code === 'Destination') throw error;
-    return false;
+    return [];
   }
 }

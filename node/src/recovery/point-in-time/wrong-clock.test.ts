@@ -112,6 +112,50 @@ test.each([-YEAR, -HOUR, -60, 60, HOUR, YEAR])(
   },
 );
 
+describe('a segment that is uploaded long after its last timestamp', () => {
+  /** Revisions 3 and 4 are written at 20 and 22 by the leader's clock. */
+  async function uploadedAt(seconds: number): Promise<ArchivedCluster> {
+    const cluster = await archived([10]);
+    cluster.put('k', 'wanted');
+    cluster.timestamp(20);
+    cluster.put('k', 'accident');
+    storedSeconds = seconds;
+    await cluster.upload(22);
+    return cluster;
+  }
+
+  /** @param times of idle timestamps; the last is that of the upload */
+  async function acknowledge(cluster: ArchivedCluster, index: number, ...times: number[]) {
+    cluster.log.archivedIndex = index;
+    for (const seconds of times.slice(0, -1)) cluster.timestamp(seconds);
+    storedSeconds++;
+    await cluster.upload(times.at(-1)!);
+  }
+
+  test.each([90, 330, 3_000])('is trusted if the leader saw it wait until %i s', async (late) => {
+    const cluster = await uploadedAt(late);
+    const index = cluster.log.lastIndex;
+    for (let seconds = 352; seconds < late; seconds += 330) cluster.timestamp(seconds);
+    await acknowledge(cluster, index, late + 0.1);
+    expect([await outcomeAt(15), await outcomeAt(21), await outcomeAt(60)]).toEqual([2, 3, 4]);
+  });
+
+  test.each([
+    ['stays behind', [22.1, 23]],
+    ['is corrected afterwards', [22.1, 143]],
+  ])('is uncertain if the leader saw it archived at once, and its clock %s', async (_, times) => {
+    const cluster = await uploadedAt(142);
+    await acknowledge(cluster, cluster.log.lastIndex, ...times);
+    expect(await outcomeAt(21)).toMatch(UNCERTAIN);
+  });
+
+  test('is uncertain if only a jump of the clock makes it seem to have waited', async () => {
+    const cluster = await uploadedAt(HOUR);
+    await acknowledge(cluster, cluster.log.lastIndex, HOUR + 0.1);
+    expect(await outcomeAt(21)).toMatch(UNCERTAIN);
+  });
+});
+
 test('a leader that resumes with the time at which it was suspended is found', async () => {
   await archived([10, 20, ...wrongBy(-HOUR, HOUR + 21, HOUR + 25), HOUR + 30]);
   expect(await outcomeAt(23)).toMatch(UNCERTAIN);
