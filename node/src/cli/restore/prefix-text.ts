@@ -35,6 +35,10 @@ export function prefixPlanText(
       'since then',
       `${countText(deleted.length, 'key')} deleted, ${modified.length} modified, ${created.length} created, ${difference.unchanged} unchanged`,
     ],
+    difference.liveLocks > 0 && [
+      'locks',
+      `not restored, because their sessions still exist: ${countText(difference.liveLocks, 'key')} of locks or elections`,
+    ],
     expired > 0 && [
       'leases',
       `the lease of ${countText(expired, 'key')} no longer exists: ${needsLeaseChoice ? LEASE_CHOICE : LEASE_OUTCOMES[policy.expiredLeases]}`,

@@ -39,6 +39,8 @@ export interface Difference {
   /** In the order in which they are to be written. */
   readonly keys: readonly KeyDifference[];
   readonly unchanged: number;
+  /** Keys that differ, but belong to the lock or election of a session that still exists. */
+  readonly liveLocks: number;
 }
 
 interface Sortable extends KeyDifference {
@@ -65,6 +67,7 @@ export async function differenceOf(
   return {
     keys: writeOrder(comparison.found, kubernetesRoot(selection)),
     unchanged: comparison.unchanged,
+    liveLocks: comparison.liveLocks,
   };
 }
 
@@ -76,9 +79,17 @@ export async function leaseExists(client: Client, id: LeaseId): Promise<boolean>
   return (await client.leases.timeToLive(id)).grantedTtl > 0;
 }
 
+/**
+ * etcd's locks and elections name each key after its owner's lease. Deleting such a key would give a
+ * lock a second holder, and bringing one back would block all waiters.
+ */
+const isLockKey = (key: string, lease: LeaseId): boolean =>
+  lease !== NO_LEASE && key.endsWith(`/${lease.toString(16)}`);
+
 class Comparison {
   readonly found: Sortable[] = [];
   unchanged = 0;
+  liveLocks = 0;
   private readonly past: PastState;
   private readonly client: Client;
   private readonly kubernetesRoot: string;
@@ -99,6 +110,7 @@ class Comparison {
     for await (const now of this.client.getAll(start, options)) {
       const key = latin1FromBytes(now.key);
       if (missing.delete(key)) await this.compare(key, now);
+      else if (isLockKey(key, now.lease)) this.liveLocks++;
       else this.addCreated(key, now);
     }
     for (const key of missing) await this.compare(key, undefined);
@@ -124,6 +136,10 @@ class Comparison {
     const isSameLease = then.lease === now?.lease || hasExpiredLease;
     if (now !== undefined && isSameLease && equalBytes(then.value, now.value)) {
       this.unchanged++;
+      return;
+    }
+    if (isLockKey(key, then.lease) && !hasExpiredLease) {
+      this.liveLocks++;
       return;
     }
     this.found.push({

@@ -248,3 +248,14 @@ describe('a Kubernetes namespace', () => {
     },
   );
 });
+
+test('the locks of live sessions are neither taken from their holders nor given back', async () => {
+  past.apply({ leaseGrant: { id: 0xabn, ttl: 600 } });
+  past.put('app/lock/ab', '', 0xabn);
+  for (const id of [0xabn, 0xcdn]) await client.leases.grant(600, { id });
+  await client.put('app/lock/cd', '', { lease: 0xcdn });
+  await client.put('app/other', '', { lease: 0xcdn });
+  expect((await differenceOf(past.state, client, APP)).liveLocks).toBe(2);
+  await restore({ onConflict: 'exact' });
+  expect(await current()).toEqual({ 'app/lock/cd': '' });
+});

@@ -107,7 +107,10 @@ async function reviewPlan(
     safety,
   });
   if (isPlanOnly) return { kind: 'planned' };
-  if (difference.keys.length + difference.unchanged === 0 && !target.undoneKeys) {
+  if (
+    difference.keys.length + difference.unchanged + difference.liveLocks === 0 &&
+    !target.undoneKeys
+  ) {
     throw new Error(
       "nothing was restored: no key matches the selection at that point. Check the selection, or find an earlier point with 'binnacle backup changes'",
     );
