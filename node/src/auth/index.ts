@@ -2,5 +2,5 @@
 export * from './auth-store.ts';
 export * from './identity.ts';
 export type { AccessKind } from './permissions.ts';
-export { AuthRecords } from './records.ts';
+export { AuthRecords, compareAccounts } from './records.ts';
 export * from './simple-tokens.ts';

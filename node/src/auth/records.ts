@@ -4,6 +4,7 @@
 import { EMPTY_BYTES, EtcdError, copyBytes, textFromUtf8, utf8FromText } from '../base/index.ts';
 import type { RecordBucket } from '../storage/index.ts';
 import { decode, encode, type Codec } from '../wire/index.ts';
+import type { Accounts } from '../wire/gen/archive.ts';
 import { Role, User } from '../wire/gen/auth.ts';
 
 /** The part of storage/backend that this module needs. */
@@ -53,6 +54,19 @@ class Named<Message extends { name: Uint8Array }> {
     else this.bucket.put(utf8FromText(name), encode(this.codec, message));
   }
 
+  get all(): Message[] {
+    const messages: Message[] = [];
+    this.bucket.forEach(EMPTY_BYTES, undefined, (_key, bytes) => {
+      messages.push(decode(this.codec, copyBytes(bytes)));
+    });
+    return messages;
+  }
+
+  set all(messages: readonly Message[]) {
+    for (const { name } of this.all) this.bucket.delete(name);
+    for (const message of messages) this.bucket.put(message.name, encode(this.codec, message));
+  }
+
   /** Sorted in byte order. */
   names(): string[] {
     const names: string[] = [];
@@ -72,6 +86,18 @@ export class AuthRecords {
     this.bucket = backend.bucket('auth');
     this.users = new Named(backend.bucket('authUsers'), User, 'User');
     this.roles = new Named(backend.bucket('authRoles'), Role, 'Role');
+  }
+
+  get accounts(): Accounts {
+    const { isEnabled, revision, users, roles } = this;
+    return { isEnabled, revision, users: users.all, roles: roles.all };
+  }
+
+  set accounts({ isEnabled, revision, users, roles }: Accounts) {
+    this.isEnabled = isEnabled;
+    this.revision = revision;
+    this.users.all = users;
+    this.roles.all = roles;
   }
 
   get isEnabled(): boolean {
@@ -95,3 +121,9 @@ export class AuthRecords {
     this.bucket.put(REVISION_KEY, bytes);
   }
 }
+
+type Version = Pick<Accounts, 'revision' | 'isEnabled'>;
+
+/** Orders accounts by age. Every change raises the revision, except enabling authentication. */
+export const compareAccounts = (a: Version, b: Version): number =>
+  a.revision - b.revision || Number(a.isEnabled) - Number(b.isEnabled);

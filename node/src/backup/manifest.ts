@@ -94,6 +94,8 @@ export interface Manifest {
   readonly content: ContentMark;
   /** Upper bound of the snapshot's revision: the member's revision when the first bytes arrived. */
   readonly newestRevision: number;
+  /** The snapshot contains at least this Raft entry. Versions before 0.11 do not record it. */
+  readonly appliedIndex?: number;
   /** The object as stored at the destination. */
   readonly data: { readonly object: string; readonly bytes: number; readonly sha256: string };
   /** The snapshot before compression and encryption. */

@@ -234,6 +234,7 @@ async function publish(
       id: formatId(member.status.header.clusterId),
     },
     member: { id: formatId(member.id), name: member.name, role: member.role },
+    appliedIndex: member.appliedIndex,
     reason,
     ...marks,
     ...(restore && { restore }),

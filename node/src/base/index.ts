@@ -25,6 +25,7 @@ export * from './nearest.ts';
 export * from './id-map.ts';
 export * from './printable.ts';
 export * from './resource-shares.ts';
+export * from './revision-bump.ts';
 export * from './shared-budget.ts';
 export * from './shell-word.ts';
 export * from './slab.ts';

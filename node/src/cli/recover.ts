@@ -168,6 +168,7 @@ function planText(
     'Planned actions:',
     `  - ${survivor.dataDir}: becomes the only member; all other members are removed from the cluster`,
     ...moves.map((move) => `  - ${move}`),
+    '  - the revision is raised, so watches restart; leases cannot be renewed, and expire',
     '',
   ];
   return lines.join('\n');

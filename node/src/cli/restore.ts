@@ -2,6 +2,7 @@
 // outcome.
 import { existsSync } from 'node:fs';
 import { readKey } from '../backup/index.ts';
+import { REVISION_BUMP } from '../base/index.ts';
 import { restore } from '../recovery/index.ts';
 import {
   SELECTION_FLAGS,
@@ -29,9 +30,6 @@ import { printOutcome, terminalOperator } from './restore/terminal.ts';
 import { YES } from '../terminal/confirmation.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { soleCommand } from '../terminal/program.ts';
-
-/** The value from etcd's disaster recovery guide: more than a week at 1,500 writes per second. */
-const DEFAULT_BUMP = '1000000000';
 
 /** A restore can take long, and unlike a scheduled backup, nothing repeats it. */
 const OUTAGE_MS = 60_000;
@@ -74,7 +72,7 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
   ...ENCRYPTION_FLAGS,
   intFlag(
     'bump-revision',
-    DEFAULT_BUMP,
+    String(REVISION_BUMP),
     'Amount by which to increase the revision. Earlier revisions are marked as compacted. 0 disables both.',
   ),
   boolFlag('in-place', 'Restore over the running cluster.'),
@@ -82,6 +80,10 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
   boolFlag('plan', 'Print the plan without changing anything.'),
   boolFlag('if-empty', 'On Kubernetes, restore in place only if the cluster has no data.'),
   boolFlag('no-safety-backup', 'Do not back up the current state before restoring.'),
+  boolFlag(
+    'restore-auth',
+    'Also restore the users, passwords and roles of that point, including those revoked since. By default, the current ones are kept.',
+  ),
   boolFlag(
     'disable-auth',
     'Disable authentication if it was disabled at the restored point. By default, it stays enabled.',

@@ -1,6 +1,6 @@
 // `binnacle util`: inspects and modifies the files of a stopped member, like etcdutl. Each command
 // loads its own code, because all of it takes longer to load than most commands take to run.
-import { sizeText } from '../base/index.ts';
+import { REVISION_BUMP, sizeText } from '../base/index.ts';
 import { exactly, type Command, type Program } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, durationFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
@@ -8,7 +8,7 @@ import { printRows, type Rows } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { WRITE_OUT_ALL, formatOf, printLines } from './ctl/format.ts';
 import { versionCommand } from './ctl/version.ts';
-import { nextText } from './util/after-restore.ts';
+import { nextText, restoredText } from './util/after-restore.ts';
 import { REBUILD } from './util/rebuild.ts';
 import type { RestoreOptions } from '../recovery/offline/restore-snapshot.ts';
 import { SALVAGE } from './util/salvage.ts';
@@ -73,10 +73,14 @@ const COMMANDS: readonly Command[] = [
         'skip-hash-check',
         'Skip the SHA-256 check. Required for a file copied from a data directory.',
       ),
-      intFlag('bump-revision', '0', 'Amount by which to increase the latest revision.'),
+      intFlag(
+        'bump-revision',
+        String(REVISION_BUMP),
+        "Amount by which to increase the latest revision, which is marked as compacted. Use the same for every member. 0 gives etcdutl's result: revisions can repeat, and leases stay renewable.",
+      ),
       boolFlag(
         'mark-compacted',
-        'Mark the increased revision as compacted. Required with --bump-revision.',
+        'Accepted for compatibility with etcdutl. An increased revision is always marked as compacted.',
       ),
       intFlag(
         'initial-memory-map-size',
@@ -178,7 +182,8 @@ async function runHashKv(path: string, flags: Flags): Promise<void> {
 
 async function runRestore(snapshot: string, flags: Flags): Promise<void> {
   const bumpRevision = flags.number('bump-revision');
-  if (bumpRevision < 0 || bumpRevision > 0 !== flags.bool('mark-compacted'))
+  if (bumpRevision < 0) throw new UsageError('--bump-revision must not be negative');
+  if (flags.isGiven('mark-compacted') && bumpRevision > 0 !== flags.bool('mark-compacted'))
     throw new UsageError('--mark-compacted required if --bump-revision > 0');
   const name = flags.text('name');
   const options: RestoreOptions = {
@@ -194,9 +199,9 @@ async function runRestore(snapshot: string, flags: Flags): Promise<void> {
     progress: withProgress,
   };
   const { restoreSnapshot } = await import('../recovery/offline/restore-snapshot.ts');
-  await restoreSnapshot(await tool(), options);
+  const restored = await restoreSnapshot(await tool(), options);
   // Like etcdutl, print nothing to standard output.
-  process.stderr.write(nextText(options));
+  process.stderr.write(restoredText(options, restored) + nextText(options));
 }
 
 async function runDefragment(dataDir: string): Promise<void> {

@@ -10,12 +10,7 @@ export {
   assertFilesConsistent,
   assertKnownVersion,
 } from './files/consistency-check.ts';
-export {
-  entryUpTo,
-  startLogAtDatabase,
-  withTerm,
-  type StoredLog,
-} from './files/database-position.ts';
+export { entryUpTo, withTerm, type StoredLog } from './files/database-position.ts';
 export { OwnedFile, ownerOf, removeFile, type Owner } from './files/owned-file.ts';
 export { recoverLog } from './files/recover-log.ts';
 export { surveyDisk, surveyMembership, type DiskSurvey } from './files/disk-survey.ts';

@@ -21,6 +21,10 @@ const RESTORE_OPTIONS: readonly FlagSpec[] = [
   ),
   boolFlag('no-safety-backup', 'Do not back up the current state before a restore.'),
   boolFlag(
+    'restore-auth',
+    'Also restore the users, passwords and roles of that point, including those revoked since. By default, the current ones are kept.',
+  ),
+  boolFlag(
     'disable-auth',
     'Disable authentication if it was disabled at the restored point. By default, it stays enabled.',
   ),

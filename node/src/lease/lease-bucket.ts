@@ -20,6 +20,7 @@ export function storeLease(backend: LeaseBackend, lease: Lease): void {
     id: lease.id,
     ttl: lease.ttlSeconds,
     remainingTtl: lease.remainingTtlSeconds,
+    retired: lease.isRetired,
   };
   backend.bucket(BUCKET).put(leaseKey(lease.id), encode(StoredLease, stored));
 }
@@ -33,6 +34,18 @@ export function loadLeases(backend: LeaseBackend, visit: (stored: StoredLease) =
   backend.bucket(BUCKET).forEach(EMPTY_BYTES, undefined, (_key, value) => {
     visit(decode(StoredLease, value));
   });
+}
+
+/**
+ * For data that has gone back in time. A lease's owner may hold a lock that this data lacks, and a
+ * failed renewal is the one signal that every client library understands. The keys stay for a full
+ * TTL, because the owner of a lock that this data does have relies on its last renewal.
+ */
+export function retireLeases(backend: LeaseBackend): void {
+  const leases: StoredLease[] = [];
+  loadLeases(backend, (stored) => leases.push({ ...stored, remainingTtl: 0, retired: true }));
+  for (const lease of leases)
+    backend.bucket(BUCKET).put(leaseKey(lease.id), encode(StoredLease, lease));
 }
 
 const key = new Uint8Array(8);

@@ -13,6 +13,8 @@ export class Lease {
   readonly ttlSeconds: number;
   /** The remaining TTL from the last checkpoint. 0 means no checkpoint, so the full TTL applies. */
   remainingTtlSeconds: number;
+  /** A retired lease predates a restore. It cannot be renewed, and expires after one more TTL. */
+  isRetired = false;
   expiryMs = FOREVER;
 
   /**

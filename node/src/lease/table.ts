@@ -68,7 +68,9 @@ export class LeaseTable {
     this.backend = backend;
     this.byId.clear();
     this.byKey.clear();
-    loadLeases(backend, ({ id, ttl, remainingTtl }) => void this.insert(id, ttl, remainingTtl));
+    loadLeases(backend, ({ id, ttl, remainingTtl, retired }) => {
+      this.insert(id, ttl, remainingTtl).isRetired = retired;
+    });
   }
 
   /** @throws EtcdError LeaseTTLTooLarge, LeaseExist, or LeaseNotFound for ID 0 */

@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { FakeClock } from '../base/testing/fake-clock.ts';
 import { MemoryBackend } from '../storage/mvcc/testing/memory-backend.ts';
+import { retireLeases } from './lease-bucket.ts';
 import { LeaseTable } from './table.ts';
 import { FakeLeader } from './testing/fake-leader.ts';
 import { NotPrimaryError } from './timekeeper.ts';
@@ -232,6 +233,39 @@ test('a lease lasts for its TTL after each successful renewal, and then expires'
           );
       }
       expect(table.leaseCount).toBe(0);
+    }),
+  );
+});
+
+test('a retired lease is never renewed, and expires one TTL after the start of the term', async () => {
+  const step = fc.constantFrom('now', 'waiting', 'peer', 'unconfirmed');
+  const renewal = fc.tuple(step, fc.integer({ min: 0, max: 900 }));
+  await fc.assert(
+    fc.asyncProperty(fc.array(renewal, { maxLength: 5 }), async (renewals) => {
+      const backend = new MemoryBackend();
+      const before = new LeaseTable(backend, { minTtlSeconds: 2 });
+      before.grant(1n, 5);
+      before.checkpoint(1n, 1);
+      retireLeases(backend);
+      const clock = new FakeClock();
+      const endMs = clock.monotonicMs() + 5000;
+      const table = new LeaseTable(backend, { minTtlSeconds: 2 });
+      const leader = new FakeLeader(table, clock);
+      const { timekeeper } = leader;
+      for (const [how, afterMs] of renewals) {
+        clock.advance(afterMs);
+        leader.isConfirmedLeader = how !== 'unconfirmed';
+        if (how === 'now') expect(timekeeper.renewNow(1n)).toBeUndefined();
+        else if (how === 'peer') expect(await timekeeper.renewForPeer([1n])).toEqual(['missing']);
+        else await expect(timekeeper.renew(1n)).rejects.toMatchObject(NOT_FOUND);
+      }
+      clock.advance(endMs - 1 - clock.monotonicMs());
+      expect(await leader.expired()).toEqual([]);
+      clock.advance(1);
+      expect(await leader.expired()).toEqual([1n]);
+      leader.apply();
+      table.grant(1n, 5);
+      expect(await timekeeper.renew(1n)).toBe(5);
     }),
   );
 });

@@ -132,7 +132,8 @@ export class Timekeeper implements LeaseObserver {
       const countdown = this.countdownIf(await this.confirmFor([id]));
       const renewal = this.decide(id, countdown);
       if (typeof renewal === 'number') return renewal;
-      const lease = table.mustFind(id);
+      const lease = this.renewable(id);
+      if (lease === undefined) throw new EtcdError('LeaseNotFound');
       if (this.hasExpired(lease)) await countdown.untilDropped(lease);
       else if (unappliedRevocations.isCommitted(id)) await member.caughtUp();
       else await this.clearCheckpoint(lease, countdown);
@@ -218,18 +219,23 @@ export class Timekeeper implements LeaseObserver {
     return this.countdown;
   }
 
+  private renewable(id: LeaseId): Lease | undefined {
+    const lease = this.deps.table.lookup(id);
+    return lease?.isRetired === true ? undefined : lease;
+  }
+
   /** The wait for a decision must not count against the lease. This promises nothing. */
   private noteArrival(id: LeaseId): void {
-    const lease = this.deps.table.lookup(id);
+    const lease = this.renewable(id);
     if (lease !== undefined && !this.hasExpired(lease)) this.countdown?.start(lease, this.nowMs);
   }
 
   /** Confirms leadership. However late the responses are, the leases do not expire meanwhile. */
   private async confirmFor(ids: readonly LeaseId[]): Promise<boolean> {
-    const { table, member } = this.deps;
+    const { member } = this.deps;
     const waiting = member.isConfirmedLeader ? [] : ids;
     const leases = waiting
-      .flatMap((id) => table.lookup(id) ?? [])
+      .flatMap((id) => this.renewable(id) ?? [])
       .filter((one) => !this.hasExpired(one));
     this.unconfirmed.add(leases);
     try {
@@ -245,7 +251,7 @@ export class Timekeeper implements LeaseObserver {
   }
 
   private decide(id: LeaseId, countdown: Countdown): Renewal {
-    const lease = this.deps.table.lookup(id);
+    const lease = this.renewable(id);
     if (lease === undefined) return 'missing';
     const { nowMs } = this;
     // The revocation of an expired lease may already be in the log.

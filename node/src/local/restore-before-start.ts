@@ -112,18 +112,17 @@ async function restoreAccess(
   state: ClusterState,
   staging: string,
 ): Promise<void> {
-  const { accessEditor } = await import('../recovery/access/restored-access.ts');
+  const { editDatabase } = await import('../recovery/access/edit-database.ts');
   if (hasClients(config)) ensurePasswords(paths, state);
-  const edit = accessEditor({
-    keepsAuth: false,
+  const access = {
     hasClients: hasClients(config),
     ledger: readClientState(paths.root).ledger,
-    isOwnBackup: false,
     login: accessTo(paths, state).login,
     certificateUser: state.tls === 'mutual' ? 'root' : undefined,
-  });
+    saltSeed: state.token,
+  };
   for (const { name } of state.members)
-    await edit(dataPaths({ dataDir: join(staging, name), walDir: '' }).database);
+    await editDatabase(dataPaths({ dataDir: join(staging, name), walDir: '' }).database, access);
 }
 
 async function sourceFlags(

@@ -5,10 +5,16 @@ import { formatId } from '../base/ids.ts';
 import { MIN_CLUSTER_VERSION } from './limits.ts';
 import type { PeerTransportOptions } from './options.ts';
 
-type Identity = Pick<PeerTransportOptions, 'memberId' | 'clusterId' | 'urls' | 'serverVersion'>;
+type Identity = Pick<
+  PeerTransportOptions,
+  'memberId' | 'clusterId' | 'urls' | 'serverVersion' | 'declarations'
+>;
 
 /** The sender has a router, so it can receive packets. */
 export const ROUTER_HEADER = 'x-binnacle-router';
+const DECLARATIONS_HEADER = 'x-binnacle-declarations';
+/** A proxy may drop a header without a value. */
+const NO_DECLARATIONS = 'none';
 
 export function identityHeaders(identity: Identity): Record<string, string> {
   const headers: Record<string, string> = {
@@ -19,7 +25,14 @@ export function identityHeaders(identity: Identity): Record<string, string> {
   };
   const urls = identity.urls();
   if (urls.length > 0) headers['X-PeerURLs'] = urls.join(',');
+  const declarations = identity.declarations?.();
+  if (declarations) headers[DECLARATIONS_HEADER] = declarations.join(',') || NO_DECLARATIONS;
   return headers;
+}
+
+export function declarationsOf(headers: IncomingHttpHeaders): string[] | undefined {
+  const text = headerOf(headers, DECLARATIONS_HEADER);
+  return text === '' ? undefined : text.split(',');
 }
 
 /** Returns '' if the header is missing. */

@@ -23,6 +23,11 @@ export interface PeerHandlers {
   processPart?(from: MemberId): void;
   /** A member that has not been removed has sent a request with this cluster's ID. */
   called?(from: MemberId, urls: readonly string[]): void;
+  /**
+   * True if the sender has this cluster's ID, but belongs to the cluster that this one replaced.
+   * @param declarations undefined if the sender reports none
+   */
+  isFormerMember?(from: MemberId, declarations: readonly string[] | undefined): boolean;
   /** True if the member has been permanently removed from the cluster. */
   isIdRemoved(id: MemberId): boolean;
   /**
@@ -147,6 +152,8 @@ export interface PeerTransportOptions {
   readonly metrics?: PeerMetrics;
   /** Default: 2 s. etcd uses 1 s plus the election timeout. */
   readonly dialTimeoutMs?: number;
+  /** Sent with each request, for the receiver's `isFormerMember`. */
+  readonly declarations?: () => readonly string[];
   /** A stream is dead after receiving nothing for this long. Default: 5 s, as in etcd. */
   readonly linkTimeoutMs?: number;
   /**

@@ -10,7 +10,7 @@ import type { Route } from '../wire/route.ts';
 import type { Channel } from './channel.ts';
 import { MessageDecoder } from './codec/message.ts';
 import { escalate, type TransportContext } from './context.ts';
-import { findIncompatibility, headerOf, ROUTER_HEADER } from './headers.ts';
+import { declarationsOf, findIncompatibility, headerOf, ROUTER_HEADER } from './headers.ts';
 import { allowMethod, sendJson, sendText } from './http-responses.ts';
 import { ENVELOPE_LIMIT_BYTES, MAX_INCOMING_SNAPSHOTS } from './limits.ts';
 import type { PeerRoute } from './options.ts';
@@ -18,6 +18,9 @@ import { SnapshotBody } from './snapshot-body.ts';
 import { observeReceive } from './snapshot-events.ts';
 import { STREAM_KINDS } from './stream-kind.ts';
 import { matches, splitUrl } from './endpoint.ts';
+
+const FORMER_MEMBER =
+  'the peer belongs to the cluster as it was before a restore or a recovery. Stop it, or add it again with an empty data directory';
 
 /** Returns the sender's channel. An unknown sender gets one if it has URLs. */
 type ChannelOf = (id: MemberId, urls: readonly string[]) => Channel | undefined;
@@ -76,6 +79,8 @@ export class Routes {
     const run: Serve = async (request, from, response) => {
       const problem = findIncompatibility(request.headers, context);
       if (problem !== undefined) throw new Rejection(412, problem.text, problem.detail);
+      if (context.handlers.isFormerMember?.(from, declarationsOf(request.headers)) === true)
+        throw new Rejection(412, 'cluster ID mismatch', FORMER_MEMBER);
       const urls = headerOf(request.headers, 'x-peerurls').split(',').filter(isPeerUrl);
       if (from !== NO_MEMBER && !context.handlers.isIdRemoved(from)) this.channelOf(from, urls);
       await serve(request, from, response);

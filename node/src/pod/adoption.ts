@@ -6,12 +6,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { parseId, present } from '../base/index.ts';
 import { withRequest, type RestoreRequest } from '../kubernetes/index.ts';
-import {
-  applyLogOffline,
-  dataPaths,
-  forceNewClusterOffline,
-  stageRestore,
-} from '../server/index.ts';
+import { dataPaths, forceNewClusterOffline, stageRestore } from '../server/index.ts';
 import type { JoinDeps } from './join.ts';
 
 /**
@@ -26,8 +21,7 @@ export async function stageAdoption(
 ): Promise<void> {
   logger.warn('adopting the copied data as a new cluster', { generation });
   const paths = dataPaths(config);
-  await forceNewClusterOffline(world, logger, paths);
-  await applyLogOffline(world, logger, config);
+  await forceNewClusterOffline({ world, logger }, config);
   const whole = createHash('sha256');
   for await (const chunk of asSnapshot(paths.database)) whole.update(chunk);
   const staged = await stageRestore({ world, logger }, config.dataDir, asSnapshot(paths.database), {
@@ -35,7 +29,7 @@ export async function stageAdoption(
     name: config.name,
     members: config.initialCluster,
     token: randomBytes(16).toString('hex'),
-    // No client has seen a later revision of this cluster.
+    // Forcing has already raised the revision.
     revisionBump: 0,
     sha256: whole.digest('hex'),
     bytes: (await stat(paths.database)).size,

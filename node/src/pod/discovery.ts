@@ -233,7 +233,7 @@ export class Discovery {
     const { config, world, logger, volume } = this.deps;
     logger.warn('continuing as the only member, as requested by binnacle recover', { generation });
     await volume.markLeft(memberId);
-    await forceNewClusterOffline(world, logger, dataPaths(config));
+    await forceNewClusterOffline({ world, logger }, config);
     await volume.setGeneration(generation);
     return { config, bootstrapPlan: undefined, isUnrecorded: true };
   }

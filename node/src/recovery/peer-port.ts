@@ -8,6 +8,8 @@ import { BackupError } from '../backup/errors.ts';
 import { checkServerName, commonNameIn } from '../platform/x509/names.ts';
 import type { DialTls } from '../peer/options.ts';
 import { callUrl, textOf, type RouteRequest } from '../peer/route-client.ts';
+import { Accounts } from '../wire/gen/archive.ts';
+import { decode } from '../wire/index.ts';
 import { PEER_ROUTES } from '../wire/peer-routes.ts';
 import type { Method, Route } from '../wire/route.ts';
 import type { SnapshotFile } from './offline/snapshot-file.ts';
@@ -30,6 +32,7 @@ export interface Survey {
   readonly lastIndex: number;
   readonly commitIndex: number;
   readonly revision: number;
+  readonly auth: Pick<Accounts, 'revision' | 'isEnabled'>;
   readonly sizeBytes: number;
   readonly hasLeader: boolean;
   readonly hasLostState?: boolean;
@@ -99,6 +102,13 @@ export class PeerPort {
 
   survey(): Promise<Survey> {
     return this.call(PEER_ROUTES.survey, {});
+  }
+
+  /** Needs no quorum. */
+  async accounts(clusterId: string): Promise<Accounts> {
+    const headers = { 'x-etcd-cluster-id': clusterId };
+    const encoded = await this.call<string>(PEER_ROUTES.accounts, { headers });
+    return decode(Accounts, Buffer.from(encoded, 'base64'));
   }
 
   /** Resolves once the member has stored and verified the whole snapshot. */

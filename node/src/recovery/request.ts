@@ -24,7 +24,16 @@ export interface RestoreRequest {
   readonly isPlanOnly: boolean;
 }
 
-export interface InPlaceTarget {
+interface AuthChoice {
+  /** Restores the users and roles of the point, instead of keeping the newest. */
+  readonly restoresAuth: boolean;
+  /** Lets the restore disable authentication, if it was disabled at the point. */
+  readonly disablesAuth: boolean;
+  /** From the command line. It enables authentication in a cluster that is restored after a loss. */
+  readonly rootPassword: string | undefined;
+}
+
+export interface InPlaceTarget extends AuthChoice {
   readonly kind: 'in-place';
   readonly access: ClusterAccess;
   /** Set in the kit's jobs. */
@@ -36,17 +45,14 @@ export interface InPlaceTarget {
   /** For the safety backup. */
   readonly settings: BackupSettings;
   readonly allowsAbsent: boolean;
-  /** Lets the restore disable authentication, if it was disabled at the point. */
-  readonly disablesAuth: boolean;
   /** Fails unless all volumes are empty. */
   readonly requiresEmpty: boolean;
 }
 
-export interface NewClusterTarget extends NewCluster {
+export interface NewClusterTarget extends NewCluster, AuthChoice {
   readonly kind: 'new-cluster';
   /** The operator chose `revisionBump`, so it is not raised to pass the archived revisions. */
   readonly isBumpExact: boolean;
-  readonly disablesAuth: boolean;
   /** Becomes a login of the new cluster if the restore keeps authentication enabled. */
   readonly login: Login | undefined;
 }

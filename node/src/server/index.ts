@@ -23,8 +23,7 @@ export { BackgroundTasks } from './background/background-tasks.ts';
 export { FLAG_SPECS } from '../server-flags/index.ts';
 export { collectFlags, unknownVariables } from '../server-flags/index.ts';
 export { ConfigError } from '../server-flags/index.ts';
-export { forceNewClusterOffline } from './data-dir/force-offline.ts';
-export { applyLogOffline } from './data-dir/apply-offline.ts';
+export { forceNewClusterOffline } from './data-dir/restart.ts';
 export { stateReport } from './states/report.ts';
 export { tlsReport } from './tls/tls-report.ts';
 export { findData } from './data-dir/found-data.ts';
@@ -61,7 +60,6 @@ export {
 } from './restore/siblings.ts';
 export { Replay, type ReplayLimit } from './restore/replay.ts';
 export {
-  markCompacted,
   replaceMembers,
   writeInitialLog,
   writeRestoredMember,
@@ -82,3 +80,4 @@ export type { FlagSource } from '../server-flags/index.ts';
 export type { OnFormerFlag } from '../server-flags/index.ts';
 export { whileLocked } from './data-dir/while-locked.ts';
 export { claimRestoredData, markRestoredAs } from './data-dir/misplaced-data.ts';
+export type { KnownProgress } from './data-dir/force-new-cluster.ts';

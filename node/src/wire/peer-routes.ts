@@ -5,6 +5,7 @@ const JSON_TYPE = 'application/json';
 const PROTOBUF_TYPE = 'application/protobuf';
 /** Members choose their names and URLs, each within the size of one request. */
 const MEMBER_LIST_BYTES = 16 * 1024 * 1024;
+const ACCOUNTS_BYTES = 256 * 1024 * 1024;
 
 /** Served by the transport, which needs their sockets. */
 export const RAFT_ROUTES = {
@@ -197,6 +198,13 @@ export const PEER_ROUTES = {
     maxResponseBytes: MEMBER_LIST_BYTES,
     passesAnyMethod: true,
     purpose: "Returns the member's identity and log position, for restores and `binnacle recover`",
+  },
+  accounts: {
+    path: '/binnacle/accounts',
+    methods: ['POST'],
+    maxResponseBytes: ACCOUNTS_BYTES,
+    auditVerb: 'snapshot',
+    purpose: 'Returns the users, password hashes and roles, which an in-place restore keeps',
   },
   restore: {
     path: '/binnacle/restore/',

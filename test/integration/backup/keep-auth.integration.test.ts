@@ -12,16 +12,17 @@ test('no restore disables authentication unless it is told to', async () => {
   await succeeds('ctl', 'user', 'add', 'root:secret');
   await succeeds('ctl', 'auth', 'enable');
 
-  expect(await restore('--in-place', ROOT)).toContain('authentication stays enabled');
+  expect(await restore('--in-place', '--restore-auth', ROOT)).toContain('stays enabled');
   expect(await isOpen()).toBe(false);
   expect(await succeeds('ctl', 'get', 'key', ROOT)).toContain('old');
 
   // Only the safety backup shows that the cluster has had authentication since.
   const fresh = [`--data-dir=${join(cluster.directory, 'fresh')}`, `--name=${name}`];
-  const refused = await binnacle('restore', `--from=${directory}`, ...fresh);
+  expect(await restore(...fresh, '--plan')).toContain('the newest at the destination');
+  const refused = await binnacle('restore', `--from=${directory}`, ...fresh, '--restore-auth');
   expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('--disable-auth')]);
-  expect(await restore(...fresh, ROOT, '--plan')).toContain('authentication stays enabled');
-  await restore(...fresh, '--disable-auth');
+  expect(await restore(...fresh, '--restore-auth', ROOT, '--plan')).toContain('is enabled');
+  expect(await restore(...fresh, '--disable-auth', '--plan')).toContain('is disabled');
 
   await restore('--in-place', `--name=${name}`, ROOT, '--disable-auth');
   expect(await isOpen()).toBe(true);

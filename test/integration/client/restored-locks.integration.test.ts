@@ -95,6 +95,7 @@ const RESTORES: Record<string, (snapshot: string) => Promise<void>> = {
           'snapshot',
           'restore',
           snapshot,
+          '--bump-revision=0',
           '--name',
           name,
           '--data-dir',

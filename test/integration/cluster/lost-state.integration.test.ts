@@ -242,3 +242,43 @@ test('a joiner that is killed before its first entry restarts after the members 
   expect(logOf(joiner)).toContain('discarding the WAL of an interrupted first start');
   expect(await read(joiner)).toBe('new');
 });
+
+test.each(variants(['a snapshot restore', '--force-new-cluster']))(
+  'after %s, a member that the data never knew does not stop the cluster',
+  async (declaration) => {
+    cluster = await startCluster();
+    const first = cluster.member(0);
+    const snapshot = join(cluster.directory, 'snapshot.db');
+    await put(first, 'old');
+    await runBinnacle(['ctl', 'snapshot', 'save', snapshot, `--endpoints=${first.clientUrl}`]);
+    await first.stop();
+    const putBack = copyDisk(first);
+    first.start();
+    await cluster.untilHealthy();
+    const former = await add('former');
+    await Promise.all([first.kill(), former.kill()]);
+    if (declaration === '--force-new-cluster') {
+      putBack();
+      first.start([declaration]);
+    } else {
+      rmSync(first.dataDir, { recursive: true });
+      const flags = [
+        `--name=${first.name}`,
+        `--data-dir=${first.dataDir}`,
+        `--initial-cluster=${first.name}=${first.peerUrl}`,
+        `--initial-advertise-peer-urls=${first.peerUrl}`,
+      ];
+      await runBinnacle(['util', 'snapshot', 'restore', snapshot, ...flags]);
+      first.start();
+    }
+    await put(first, 'declared');
+    await first.stop();
+    first.start();
+
+    former.start();
+    const rejection = 'as it was before a restore or a recovery';
+    await eventually('the former member to call', () => logOf(first).includes(rejection));
+    await put(first, 'new');
+    expect(await statesOf(first)).not.toContain('stale-disk');
+  },
+);

@@ -77,6 +77,7 @@ test(
     using after = clientOf(west);
     expect((await after.put('next', '')).revision).toBe(revision + 1);
     expect((await after.get('held'))?.lease).toBe(lease.id);
+    expect(await after.leases.keepAliveOnce(lease.id)).toBe(600);
     expect(fs.readdirSync(join(east.directory, '../archive-east')).join()).toContain(
       '.snapshot.zst.sealed',
     );
@@ -87,14 +88,21 @@ test(
 test(
   'a forced promotion stops the former primary, which keeps its writes and follows',
   async () => {
-    await using sites = await createSites({ members: 1, mode: 'plain' });
+    // The copy then has an index checkpoint.
+    const env = { BINNACLE_TEST_THRESHOLD_DIVISOR: '16384' };
+    await using sites = await createSites({ members: 1, mode: 'plain', env });
     const { east, west } = sites;
     await startSites(sites);
+    using former = clientOf(east);
+    const lease = await former.leases.grant(600);
+    await former.put('held', 'x'.repeat(20_000), { lease: lease.id });
+    await west.catchUpWith(east);
+    const checkpoint = west.path('members/m1.standby/member/checkpoint');
+    await eventually('the copy to have a checkpoint', () => fs.existsSync(checkpoint));
     // The standby loses its way to the archive.
     const lost = { destination: { kind: 'directory', path: '../unmounted' }, cluster: 'east' };
     await west.edit({ standby: { from: lost } });
     expect(await untilDoctorReports(west, 'standby-stalled')).toBe(false);
-    using former = clientOf(east);
     await former.put('only-in-east', '');
     west.write({ standby: { from: lost, promote: 'forced' } });
     await untilServing(west);
@@ -102,6 +110,8 @@ test(
     expect(await promoted.get('only-in-east')).toBeUndefined();
     expect((await promoted.put('only-in-west', '')).revision).toBeGreaterThan(1e9);
     await expect(promoted.get('caught-up', { revision: 2 })).rejects.toThrow('compacted');
+    await expect(promoted.leases.keepAliveOnce(lease.id)).rejects.toThrow('not found');
+    expect(await west.binnacle('backup', 'run', '../manual')).toContain('verified');
     expect(await west.binnacle('status')).toMatch(/complete up to \d{4}-.*may have later writes/);
 
     east.write({ standby: { from: west.asSource } });

@@ -142,6 +142,7 @@ export class SimTransport implements DirectTransport {
   /** Receives one encoded raft message. */
   receive({ host, clusterId, member }: TransportParts, bytes: Uint8Array, lane: Lane): void {
     if (clusterId !== this.parts.clusterId) return;
+    if (this.parts.member.isFormerMember(member.localId, member.declarations)) return;
     const message = decode(Message, bytes);
     if (this.admits(host, message, member.config.advertisePeerUrls))
       this.parts.received(message, member.localId, lane);

@@ -145,12 +145,14 @@ async function reasonAfter(
   { start, clusterId }: { start: Point; clusterId: string },
 ): Promise<TimelineReason> {
   const isSameId = clusterId === previous.cluster.id;
-  const isAhead = start.revision >= tailOf(previous).revision;
-  if (isSameId && isAhead && discontinuity === 'purged') return 'gap';
+  const advance = start.revision - tailOf(previous).revision;
+  // An entry creates at most one revision, so a larger advance comes from a restore or a recovery.
+  const isContinued = advance >= 0 && advance <= start.index;
+  if (isSameId && isContinued && discontinuity === 'purged') return 'gap';
   if (isRestored(start)) return 'diverged';
   // A planned promotion does not raise the revision.
   if (!isSameId && (await source.origin()).promotion !== '') return 'diverged';
   if (!isSameId || start.revision < previous.start.revision) return 'unrelated';
-  // A forced new cluster keeps the older part of the log.
+  // A data directory that was put back keeps the older part of the log.
   return (await source.read(previous.start, 0)) === 'diverged' ? 'unrelated' : 'diverged';
 }

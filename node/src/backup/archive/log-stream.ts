@@ -1,5 +1,6 @@
 // Copies the cluster's log into segments of one timeline.
 import { IDLE_TIMESTAMP_MS, timestampOf } from '../../apply/index.ts';
+import { threshold } from '../../platform/thresholds.ts';
 import type { Clock } from '../../base/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
 import { BackupError, unlessImmutable } from '../errors.ts';
@@ -10,7 +11,7 @@ import { Intervals } from './pauses.ts';
 import { compressEntries, describeEntries, pointOf, writeSegment } from './segment.ts';
 import type { Segment } from './timeline.ts';
 
-const SEGMENT_BYTES = 8 * 1024 ** 2;
+const SEGMENT_BYTES = threshold(8 * 1024 ** 2);
 /**
  * So much log without a timestamp entry was written while archiving was off. A new base backup is
  * cheaper than holding it.

@@ -1,5 +1,6 @@
 // Merges small segments, so that a restore makes few requests and a listing stays short.
 import { objectsBetween } from '../destinations/destination.ts';
+import { threshold } from '../../platform/thresholds.ts';
 import { isBackupError } from '../errors.ts';
 import type { ArchiveContext } from './context.ts';
 import { readSegment, writeSegment } from './segment.ts';
@@ -7,7 +8,7 @@ import type { Segment, Timeline } from './timeline.ts';
 import { parseSegmentObject, segmentOfMarker, segmentPrefix, type SegmentInfo } from './names.ts';
 
 /** A reader holds one segment in memory, and a few more that it has prefetched. */
-const MERGED_BYTES = 16 * 1024 ** 2;
+const MERGED_BYTES = threshold(16 * 1024 ** 2);
 
 /**
  * The leading segments that make one merged segment; undefined while more may still join them.

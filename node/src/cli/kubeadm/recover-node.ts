@@ -11,7 +11,16 @@ import { readStates } from '../../client/member-pages.ts';
 import { soleCommand } from '../../terminal/program.ts';
 import { RESTORE_FLAGS } from '../restore.ts';
 
-const PASSED = ['from', 'name', 'time', 'revision', 'timeline', 'allow-unverified', 'disable-auth'];
+const PASSED = [
+  'from',
+  'name',
+  'time',
+  'revision',
+  'timeline',
+  'allow-unverified',
+  'restore-auth',
+  'disable-auth',
+];
 const TIMEOUT_MS = 5_000;
 
 export const RECOVER_NODE = soleCommand({

@@ -43,7 +43,7 @@ test("shows the backup's age and state, and what would be lost", () => {
 
 test.each([
   ['a single change', { now: { revision: 101, keys: 7 } }, '100: 1 revision\n'],
-  ['no change', { now: { revision: 100, keys: 7 } }, 'nothing: there have been no changes'],
+  ['no change', { now: { revision: 100, keys: 7 } }, 'nothing: no key has changed'],
   ['an earlier restore', { clusterId: 'bb' }, 'predates an earlier restore of this cluster'],
   [
     'another cluster',

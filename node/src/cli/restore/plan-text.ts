@@ -87,7 +87,7 @@ function lostText(
     return `all current data: ${what} comes from another cluster (${backup.cluster.id}, not ${clusterId})`;
   }
   const later = now.revision - revision;
-  if (later <= 0) return `nothing: there have been no changes since ${what}`;
+  if (later <= 0) return `nothing: no key has changed since ${what}`;
   return `changes after revision ${revision}: ${countText(later, 'revision')}`;
 }
 
@@ -95,6 +95,6 @@ function afterwardsText({ revisionAfter, revisionBump, generation }: RestorePlan
   const past =
     revisionBump === 0
       ? 'revisions continue from the backup, so clients that saw later revisions may mistake stale data for current data'
-      : 'earlier revisions are marked as compacted, watches must restart, and leases are reset to their full TTL';
-  return `revision ${revisionAfter}, generation ${generation}; ${past}`;
+      : 'earlier revisions are marked as compacted, and watches must restart';
+  return `revision ${revisionAfter}, generation ${generation}; ${past}; leases cannot be renewed, and expire`;
 }

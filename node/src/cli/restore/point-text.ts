@@ -20,6 +20,7 @@ export type PlanOf<Kind> = Extract<Plan, { kind: Kind }> & PlanSubject;
 
 const LABEL_WIDTH = 12;
 const MAX_NAMES = 20;
+const ORIGINS = { running: 'the current ones', destination: 'the newest at the destination' };
 const AUTH_OFF: Row = [
   'warning',
   'this restore turns authentication off: every client that can connect has full access until you run "binnacle ctl auth enable"',
@@ -94,13 +95,15 @@ export function notArchivedText({ point, state }: PlanSubject): string {
 
 function authRows(then: AuthSummary | undefined, now: AuthSummary | undefined): Row[] {
   if (then === undefined) return [];
+  const isKept = then.source === 'running' || then.source === 'destination';
+  const whose = isKept ? ORIGINS[then.source] : 'those of that point';
   if (then.isManaged === true) {
     const access =
       now === undefined ? 'have no access until their next check' : 'keep their current access';
     return [
       [
         'auth',
-        `authentication is enabled; declared clients ${access}, and other users are those of that point`,
+        `authentication is enabled; declared clients ${access}, and other users are ${whose}`,
       ],
       ['users', namesText(then.users, now?.users)],
     ];
@@ -109,7 +112,7 @@ function authRows(then: AuthSummary | undefined, now: AuthSummary | undefined): 
     return [
       [
         'auth',
-        'authentication stays enabled, although it was disabled at that point. The login of this restore keeps working; other users and roles are those of that point',
+        `authentication stays enabled, although it was disabled at that point. The login of this restore keeps working; other users and roles are ${whose}`,
       ],
       ['users', namesText(then.users, now?.users)],
       ['roles', namesText(then.roles, now?.roles)],
@@ -121,11 +124,11 @@ function authRows(then: AuthSummary | undefined, now: AuthSummary | undefined): 
   )
     return now === undefined ? [['auth', 'authentication is disabled']] : [];
   const status = `authentication is ${then.isEnabled ? 'enabled' : 'disabled'}`;
-  if (now?.revision === then.revision && now.isEnabled === then.isEnabled)
-    return [['auth', `${status}; users, passwords and roles have not changed since`]];
+  if (then.source === 'running' && now?.isEnabled === then.isEnabled)
+    return [['auth', `${status}; users, passwords and roles stay as they are now`]];
   const change = now !== undefined && now.isEnabled !== then.isEnabled ? ', unlike now' : '';
   return [
-    ['auth', `${status}${change}; passwords and permissions are those of that point`],
+    ['auth', `${status}${change}; passwords and permissions are ${whose}`],
     ['users', namesText(then.users, now?.users)],
     ['roles', namesText(then.roles, now?.roles)],
     ...(now?.isEnabled === true && !then.isEnabled ? [AUTH_OFF] : []),

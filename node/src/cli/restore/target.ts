@@ -2,6 +2,7 @@
 // selected keys.
 import { join } from 'node:path';
 import type { BackupSettings } from '../../backup/index.ts';
+import type { Login } from '../../client/index.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
 import type { KitFile } from '../../kubernetes/index.ts';
 import {
@@ -61,7 +62,14 @@ export function modeOf(flags: Flags): Target['kind'] {
     throw new UsageError('--bump-revision must not be negative');
   const { prefixes, namespaces } = selectionOf(flags);
   if (prefixes.length + namespaces.length > 0) {
-    const others = ['data-dir', ...NEW_CLUSTER_FLAGS, 'bump-revision', 'if-empty', 'disable-auth'];
+    const others = [
+      'data-dir',
+      ...NEW_CLUSTER_FLAGS,
+      'bump-revision',
+      'if-empty',
+      'restore-auth',
+      'disable-auth',
+    ];
     rejectFlags(flags, others, 'when selected keys are restored into the running cluster');
     policyOf(flags);
     return 'prefix';
@@ -99,14 +107,18 @@ export async function targetOf(
   settings: BackupSettings,
 ): Promise<Target> {
   const revisionBump = flags.number('bump-revision');
-  const disablesAuth = flags.bool('disable-auth');
+  const authChoice = (login: Login | undefined) => ({
+    restoresAuth: flags.bool('restore-auth'),
+    disablesAuth: flags.bool('disable-auth'),
+    rootPassword: flags.text('user') !== '' && login?.user === 'root' ? login.password : undefined,
+  });
   if (kind === 'new-cluster') {
     // Most such restores need no login, so this does not prompt for a password.
     const hasPassword = flags.text('user').includes(':') || flags.text('password') !== '';
     const login = hasPassword ? await loginOf(flags) : undefined;
     return {
       kind,
-      disablesAuth,
+      ...authChoice(login),
       login,
       initialCluster: flags.text('initial-cluster'),
       token: flags.text('initial-cluster-token'),
@@ -140,7 +152,7 @@ export async function targetOf(
     revisionBump,
     takesSafetyBackup: !flags.bool('no-safety-backup'),
     settings,
-    disablesAuth,
+    ...authChoice(access.login),
     allowsAbsent: flags.bool('allow-absent'),
     requiresEmpty: flags.bool('if-empty'),
   };

@@ -60,8 +60,10 @@ export function printOutcome(outcome: Outcome): void {
       );
     }
     case 'new-cluster': {
-      const { point, state, revision, dataDirs } = outcome;
-      if (state !== undefined) print(rowsText(stateRows({ point, state, now: new Date() })));
+      const { point, state, auth, revision, dataDirs } = outcome;
+      const rows = rowsText(stateRows({ point, state, auth, now: new Date() }));
+      if (state !== undefined) print(rows);
+      else if (auth?.isEnabled === true) note(rows);
       const { keys } = state ?? heldBy(point.backup);
       print(
         `Restored ${pointName(point, state)}: ${keys} keys, revision ${revision}`,

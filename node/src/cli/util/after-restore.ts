@@ -1,9 +1,19 @@
 // The next steps that `binnacle util snapshot restore` prints.
 import { shellWord } from '../../base/index.ts';
 import { commandLineFor } from '../../platform/called-as.ts';
-import type { RestoreOptions } from '../../recovery/offline/restore-snapshot.ts';
+import type { RestoreOptions, RestoredSnapshot } from '../../recovery/offline/restore-snapshot.ts';
 
 const DEFAULT_PEER_URL = 'http://localhost:2380';
+
+export function restoredText(
+  { bumpRevision }: RestoreOptions,
+  { revision, isAuthEnabled }: RestoredSnapshot,
+): string {
+  const raised = `The revision was raised to ${revision}, so watches restart. Leases cannot be renewed, and expire.\n`;
+  const users =
+    'Users and passwords are those of the snapshot. Revoke again what was revoked since.\n';
+  return (bumpRevision > 0 ? raised : '') + (isAuthEnabled ? users : '');
+}
 
 export function nextText(options: RestoreOptions, member = commandLineFor()): string {
   const { name, dataDir, walDir, initialCluster, advertisePeerUrls } = options;

@@ -24,7 +24,7 @@ const json = (value: unknown): Uint8Array => utf8FromText(JSON.stringify(value))
 /** Omits the remaining TTL, which is stored only with some flags. */
 const leaseFields: Select = (value) => {
   const { id, ttl } = decode(Lease, value);
-  return encode(Lease, { id, ttl: Math.max(ttl, MAX_MIN_TTL_SECONDS), remainingTtl: 0 });
+  return encode(Lease, Lease.create({ id, ttl: Math.max(ttl, MAX_MIN_TTL_SECONDS) }));
 };
 
 /** A setting that was never stored equals one that is zero. */

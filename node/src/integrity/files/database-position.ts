@@ -1,9 +1,8 @@
 // Relates the last entry in the database to the log. After a power failure the log can lack that
 // entry, because entries committed by other members are applied while they are still being written.
-import { type Membership, confStateOf } from '../../apply/index.ts';
+import type { Membership } from '../../apply/index.ts';
 import { FIRST_ELECTED_TERM, excludeEachOther, type EntryId } from '../../raft/index.ts';
-import type { SnapshotFiles, Wal, WalState } from '../../storage/index.ts';
-import { Snapshot } from '../../wire/gen/raft.ts';
+import type { WalState } from '../../storage/index.ts';
 
 /** The log after its newest snapshot, which is at `start`. */
 export interface StoredLog extends Pick<WalState, 'hardState' | 'entries'> {
@@ -55,27 +54,4 @@ export function contradictionIn(
   const proven = isSoleVoter ? stored.index : Math.min(stored.index, log.hardState.commit);
   const entry = entryUpTo(log, proven);
   return excludeEachOther(entry, stored) ? entry : undefined;
-}
-
-/**
- * For a member that continues alone: if its log lacks entries of the database, records the database
- * as a snapshot. Members that join later then receive the database instead of an incomplete log.
- */
-export async function startLogAtDatabase(
-  { wal, files, membership }: { wal: Wal; files: SnapshotFiles; membership: Membership },
-  log: StoredLog,
-  stored: EntryId,
-): Promise<StoredLog> {
-  if (commitIndexOf(log, stored) >= stored.index) return log;
-  const term = Math.max(log.hardState.term, stored.term);
-  const vote = term === log.hardState.term ? log.hardState.vote : 0n;
-  const hardState = { term, vote, commit: stored.index };
-  const entries = log.entries
-    .filter(({ index }) => index > stored.index)
-    .map((entry) => ({ ...entry, term }));
-  const metadata = { ...stored, confState: confStateOf(membership.list()) };
-  await files.save(Snapshot.create({ data: membership.toV2Store(), metadata }));
-  await wal.saveSnapshot(metadata);
-  await wal.save(hardState, entries, true);
-  return { start: stored, hardState, entries };
 }

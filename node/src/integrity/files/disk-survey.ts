@@ -1,13 +1,7 @@
 // Inspects the data directory of a stopped member without modifying it.
-import {
-  EMPTY_BYTES,
-  type ClusterId,
-  type Logger,
-  type MemberId,
-  type World,
-} from '../../base/index.ts';
+import { type ClusterId, type Logger, type MemberId, type World } from '../../base/index.ts';
 import { Membership, type ClusterMember, positionIn } from '../../apply/index.ts';
-import { ReadOnlyBackend, Wal, readValidSnapshots } from '../../storage/index.ts';
+import { ReadOnlyBackend, Wal, newestRevisionIn, readValidSnapshots } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { dataPaths } from '../../server-flags/index.ts';
@@ -105,12 +99,9 @@ async function surveyDatabase(
 ): Promise<Pick<DiskSurvey, 'appliedIndex' | 'revision' | 'sizeBytes' | 'members'>> {
   if (!(await world.disk.exists(path)))
     return { appliedIndex: 0, revision: 0, sizeBytes: 0, members: [] };
-  const backend = await ReadOnlyBackend.open(world, path);
+  const backend = await ReadOnlyBackend.peek(world, path);
   try {
-    let revision = 0;
-    backend.forEach('key', EMPTY_BYTES, undefined, (key) => {
-      revision = Number(new DataView(key.buffer, key.byteOffset, 8).getBigUint64(0));
-    });
+    const revision = newestRevisionIn(backend);
     const { index } = positionIn((key) => backend.get('meta', key));
     const members = readMembership(backend, ids, logger).list();
     return { appliedIndex: index, revision, sizeBytes: backend.sizeBytes, members };

@@ -1,79 +1,72 @@
-// Reads who has access to the running cluster, before a restore replaces its users.
+// Reads who has access to the running cluster, so that a restore can keep that.
 import { isDeepStrictEqual } from 'node:util';
-import { ROOT } from '../../auth/index.ts';
+import { compareAccounts } from '../../auth/index.ts';
+import { identifyCluster, mostCurrent, originOf } from '../../backup/identify.ts';
+import { isOwnedBy, surveyMembers } from '../../backup/index.ts';
+import { Lineages } from '../../backup/lineage.ts';
+import { instanceOf } from '../../backup/manifest.ts';
 import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
-import { MANAGED_ROLE, managedNames } from '../../base/index.ts';
-import { PermissionType, type Permission } from '../../wire/gen/auth.ts';
-import type { AuthSummary } from '../point-in-time/restored-state.ts';
+import type { Accounts } from '../../wire/gen/archive.ts';
+import type { Participant } from '../in-place/plan.ts';
+import { RefusedError } from '../peer-port.ts';
+import type { Restore } from '../request.ts';
 
-const TYPES = {
-  read: PermissionType.READ,
-  write: PermissionType.WRITE,
-  readwrite: PermissionType.READWRITE,
-};
-const READ_TIMEOUT_MS = 3_000;
-/** The cluster had a quorum when the restore was planned. */
-const RECHECK_TIMEOUT_MS = 30_000;
-
-export interface CurrentAccess extends AuthSummary {
-  /** The entries of the managed role. */
-  readonly managed: readonly string[];
-  /** The roles of each declared client's user. */
-  readonly declaredUsers: ReadonlyMap<string, string[]>;
-  readonly declaredRoles: ReadonlyMap<string, Permission[]>;
+/**
+ * Those of the member that is furthest ahead. Undefined if no member can report them.
+ * @throws BackupError Member
+ */
+export async function currentAccounts(
+  participants: readonly Participant[],
+): Promise<Accounts | undefined> {
+  const reported = await Promise.all(
+    participants.map(({ port, survey }) =>
+      port.accounts(survey.clusterId).catch((error: unknown) => {
+        if (error instanceof RefusedError && error.status === 404) return [];
+        throw error;
+      }),
+    ),
+  );
+  return reported.flat().toSorted(compareAccounts).at(-1);
 }
 
-export const keysOf = (permissions: readonly Permission[]): string[] =>
-  permissions.map(({ key }) => Buffer.from(key).toString());
-
-/** Undefined without a quorum, which a restore does not need. */
-export const currentAccessOf = (access: ClusterAccess): Promise<CurrentAccess | undefined> =>
-  read(access, { timeoutMs: READ_TIMEOUT_MS }).catch(() => undefined);
-
-/** @throws Error if a declared client has lost any of the access that it had `before` */
-export async function requireNoRevocation(
-  access: ClusterAccess,
-  before: CurrentAccess | undefined,
+/** @throws Error if the restore would undo a change of access that was made after its plan */
+export async function requireSameAccounts(
+  participants: readonly Participant[],
+  planned: Accounts | undefined,
 ): Promise<void> {
-  if (before === undefined || before.declaredUsers.size === 0) return;
-  const now = await read(access, { timeoutMs: RECHECK_TIMEOUT_MS });
-  const isKept = (was: ReadonlyMap<string, unknown[]>, is: ReadonlyMap<string, unknown[]>) =>
-    [...was].every(
-      ([name, items]) =>
-        is.has(name) &&
-        items.every((item) => is.get(name)?.some((one) => isDeepStrictEqual(one, item))),
-    );
-  if (
-    !isKept(before.declaredUsers, now.declaredUsers) ||
-    !isKept(before.declaredRoles, now.declaredRoles)
-  )
-    throw new Error(
-      "a declared client's access was revoked after the restore was planned. Run the restore again",
-    );
+  if (isDeepStrictEqual(await currentAccounts(participants), planned)) return;
+  throw new Error(
+    'a user, a role or authentication itself was changed after the restore was planned. Run the restore again',
+  );
 }
 
-async function read(access: ClusterAccess, options: { timeoutMs: number }): Promise<CurrentAccess> {
+/**
+ * For members that do not report their accounts.
+ * @throws Error if there is access to keep
+ */
+export async function requireNoAuth(access: ClusterAccess): Promise<void> {
   using client = openClient(access);
-  const { auth } = client;
-  const permissionsOf = async (role: string): Promise<Permission[]> =>
-    (await auth.permissionsOf(role, options)).map((one) => ({
-      permType: TYPES[one.access],
-      key: one.key,
-      rangeEnd: one.rangeEnd,
-    }));
-  const { enabled: isEnabled, authRevision: revision } = await auth.status(options);
-  const users = await auth.users(options);
-  const roles = await auth.roles(options);
-  const managed = roles.includes(MANAGED_ROLE) ? keysOf(await permissionsOf(MANAGED_ROLE)) : [];
-  const declaredRoles = new Map<string, Permission[]>();
-  for (const role of managedNames(managed, 'role'))
-    if (roles.includes(role)) declaredRoles.set(role, await permissionsOf(role));
-  const declaredUsers = new Map<string, string[]>();
-  for (const user of managedNames(managed, 'user'))
-    if (user !== ROOT && users.includes(user))
-      declaredUsers.set(
-        user,
-        (await auth.rolesOf(user, options)).filter((role) => declaredRoles.has(role)),
-      );
-  return { isEnabled, revision, users, roles, managed, declaredUsers, declaredRoles };
+  const origin = await originOf(client, mostCurrent(await surveyMembers(client)));
+  if (origin?.isAuthEnabled === false) return;
+  throw new Error(
+    'nothing was restored: the members run an earlier release, and cannot report the users that a restore must keep. Upgrade at least one member first, or add --restore-auth to restore the users of that point',
+  );
+}
+
+/**
+ * Whether the running cluster's access is the one to keep. A cluster without authentication says
+ * nothing about who may read the data of another, such as the one that it replaced.
+ */
+export async function decidesAccess(
+  current: Accounts,
+  access: ClusterAccess,
+  { catalog, point: { backup } }: Pick<Restore, 'catalog' | 'point'>,
+): Promise<boolean> {
+  if (current.isEnabled) return true;
+  if (!isOwnedBy(backup, access)) return false;
+  // Damaged data cannot be compared. The destination then decides, which is never more open.
+  const running = await identifyCluster(access, catalog).catch(() => undefined);
+  if (running === undefined) return false;
+  const lineages = new Lineages(catalog, access, running.identity);
+  return lineages.lineageOf(lineages.running!).some(({ id }) => id === instanceOf(backup));
 }

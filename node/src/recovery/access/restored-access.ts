@@ -1,12 +1,12 @@
-// The configuration decides what declared clients may do, so a restore does not roll that back. The
-// restored database is changed before any member serves it: authentication is enabled, declared
-// clients have their current access or none, and the cluster's own tools can log in.
-import { genSaltSync, hashSync } from 'bcryptjs';
+// Decides who has access to restored data, before any member serves it. A restore takes back keys,
+// but no revocation: the database gets the newest users, passwords and roles that are known.
+import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { encodeBase64, hashSync } from 'bcryptjs';
 import { AuthRecords, ROOT } from '../../auth/index.ts';
 import {
   EMPTY_BYTES,
   MANAGED_ROLE,
-  SILENT_LOGGER,
   managedKey,
   managedNames,
   managedPairs,
@@ -14,11 +14,10 @@ import {
 } from '../../base/index.ts';
 import type { Login } from '../../client/index.ts';
 import { REVOKED, type Ledger } from '../../kubernetes/index.ts';
-import { realWorld } from '../../platform/index.ts';
-import { Backend } from '../../storage/index.ts';
+import type { Accounts } from '../../wire/gen/archive.ts';
 import { Permission } from '../../wire/gen/auth.ts';
 import type { AuthSummary } from '../point-in-time/restored-state.ts';
-import { keysOf, type CurrentAccess } from './current-access.ts';
+import { declaredIn, keysOf, summaryOf, type DeclaredAccess } from './declared-access.ts';
 
 interface Logins {
   readonly login: Login | undefined;
@@ -27,55 +26,72 @@ interface Logins {
 }
 
 export interface TargetAccess extends Logins {
-  /** Authentication stays enabled, even if it was disabled at the restored point. */
-  readonly keepsAuth: boolean;
-  /** Undefined if the cluster is lost or has no quorum. */
-  readonly current?: CurrentAccess | undefined;
+  /** The accounts that replace those of the point. Undefined if none are newer, or none are wanted. */
+  readonly newest?: Accounts | undefined;
+  /** Those of the running cluster. Undefined if it is lost. */
+  readonly running?: Accounts | undefined;
+  /** Authentication was enabled after the point. */
+  readonly wasAuthEnabled?: boolean;
+  /** Authentication is disabled if it was at the point. */
+  readonly disablesAuth?: boolean;
+  /** The operator has given this password for a cluster that is gone. */
+  readonly rootPassword?: string | undefined;
   readonly hasClients: boolean;
   /** From clients.json. Undefined if no deployment tool is known to manage the cluster. */
   readonly ledger: Ledger | undefined;
-  /** Another cluster's generated passwords must not work in this one. */
-  readonly isOwnBackup: boolean;
+  /** The same for all members of the restored cluster, so that they store the same hashes. */
+  readonly saltSeed: string;
 }
 
-/**
- * Returns a function that makes the same changes to each database. It throws if nobody could log
- * in.
- */
-export function accessEditor(target: TargetAccess): (database: string) => Promise<AuthSummary> {
-  const salt = genSaltSync();
-  return async (database) => {
-    const backend = await Backend.open(realWorld(), database, { logger: SILENT_LOGGER });
-    try {
-      const records = new AuthRecords(backend);
-      const isManaged = hasDeclaredClients(records, target);
-      edit(records, target, salt, isManaged);
-      const isKeptEnabled = target.keepsAuth && !records.isEnabled;
-      if (isKeptEnabled) keepEnabled(records, target, salt);
-      const { isEnabled, revision } = records;
-      const [users, roles] = [records.users.names(), records.roles.names()];
-      return { isEnabled, revision, users, roles, isManaged, isKeptEnabled };
-    } finally {
-      await backend.close();
-    }
-  };
+interface Target extends TargetAccess {
+  readonly current: DeclaredAccess | undefined;
 }
 
-/** The current passwords cannot be read, so only the login of the restore itself is carried over. */
-function keepEnabled(records: AuthRecords, target: TargetAccess, salt: string): void {
-  if ((target.login?.user ?? target.certificateUser) === undefined)
+/** @throws Error if nobody could log in */
+export function restoreAccess(records: AuthRecords, access: TargetAccess): AuthSummary {
+  const { newest, running, rootPassword } = access;
+  const target = { ...access, current: running && declaredIn(running) };
+  const { isEnabled: wasEnabledAtPoint, revision: revisionAtPoint } = records;
+  const opens = access.disablesAuth === true && !wasEnabledAtPoint;
+  if (newest !== undefined) records.accounts = { ...newest, isEnabled: newest.isEnabled && !opens };
+  const source = newest === undefined ? 'point' : newest === running ? 'running' : 'destination';
+  if (source === 'running' && records.isEnabled) return { ...summaryOf(records.accounts), source };
+
+  const before = records.accounts;
+  const salt = saltOf(access.saltSeed);
+  const isManaged = hasDeclaredClients(records, target);
+  edit(records, target, salt, isManaged);
+  if (rootPassword !== undefined && !opens) {
+    const login = { user: ROOT, password: rootPassword };
+    enableFor(records, { login, certificateUser: access.certificateUser }, salt);
+  }
+  const isKeptEnabled = access.wasAuthEnabled === true && !opens && !records.isEnabled;
+  if (isKeptEnabled) enableFor(records, target, salt);
+  // A later revision invalidates signed tokens.
+  if (
+    !isDeepStrictEqual(records.accounts, before) ||
+    (running?.isEnabled === true && source !== 'running')
+  )
+    records.revision = Math.max(records.revision, revisionAtPoint, running?.revision ?? 0) + 1;
+  return { ...summaryOf(records.accounts), source, isManaged, isKeptEnabled };
+}
+
+/** bcrypt's version and default cost, followed by 16 bytes. */
+const saltOf = (seed: string): string =>
+  `$2b$10$${encodeBase64(createHash('sha256').update(seed).digest(), 16)}`;
+
+function enableFor(records: AuthRecords, logins: Logins, salt: string): void {
+  if ((logins.login?.user ?? logins.certificateUser) === undefined)
     throw new Error(
       'nothing was restored: authentication was disabled at that point and enabled later, so the restore would let every client in. Add --user root:PASSWORD to keep it enabled with that password, or --disable-auth',
     );
-  admitLogins(records, target, salt, false);
+  admitLogins(records, logins, salt, false);
   records.isEnabled = true;
-  // Invalidates signed tokens.
-  records.revision = Math.max(records.revision, target.current?.revision ?? 0) + 1;
 }
 
 function hasDeclaredClients(
   records: AuthRecords,
-  { hasClients, ledger, current }: TargetAccess,
+  { hasClients, ledger, current }: Target,
 ): boolean {
   const generations = [...(ledger?.values() ?? [])];
   if (hasClients || generations.some((generation) => generation !== REVOKED)) return true;
@@ -84,7 +100,8 @@ function hasDeclaredClients(
   return current?.isEnabled !== false && generations.length + (current?.managed.length ?? 0) > 0;
 }
 
-function edit(records: AuthRecords, target: TargetAccess, salt: string, isManaged: boolean): void {
+/** The configuration decides what declared clients may do: they have their current access, or none. */
+function edit(records: AuthRecords, target: Target, salt: string, isManaged: boolean): void {
   const managed = new Set(keysOf(records.roles.get(MANAGED_ROLE)?.keyPermission ?? []));
   // Otherwise, members would take the restored data for a volume snapshot, and suspend access.
   const serials = managedNames(target.current?.managed ?? [], 'serial');
@@ -100,17 +117,14 @@ function edit(records: AuthRecords, target: TargetAccess, salt: string, isManage
     MANAGED_ROLE,
     entries.map((key) => Permission.create({ key })),
   );
-  // Invalidates signed tokens.
-  records.revision = Math.max(records.revision, target.current?.revision ?? 0) + 1;
 }
 
 function replaceClients(
   records: AuthRecords,
   managed: Set<string>,
-  { current, ledger, isOwnBackup }: TargetAccess,
+  { current, ledger }: Target,
 ): void {
   const former = managedNames(managed, 'user').filter((user) => user !== ROOT);
-  const hashes = new Map(former.map((user) => [user, records.users.get(user)?.password]));
   const credentials = managedPairs(current?.managed ?? [], 'credential');
   for (const entry of credentials) managed.add(managedKey('credential', entry.join('/')));
   // A client's certificate would also log in a user of the same name that was once created by hand.
@@ -121,8 +135,8 @@ function replaceClients(
     setRole(records, role, permissions);
     managed.add(managedKey('role', role));
   }
-  for (const [user, roles] of current?.declaredUsers ?? []) {
-    setUser(records, user, roles, isOwnBackup ? hashes.get(user) : undefined);
+  for (const [user, { roles, password }] of current?.declaredUsers ?? []) {
+    setUser(records, user, roles, password);
     managed.add(managedKey('user', user));
   }
 }
@@ -130,7 +144,7 @@ function replaceClients(
 function admitTools(
   records: AuthRecords,
   managed: Set<string>,
-  { login, certificateUser }: TargetAccess,
+  { login, certificateUser }: Target,
   salt: string,
 ): void {
   const { user } = login ?? {};

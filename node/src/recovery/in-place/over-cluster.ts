@@ -1,22 +1,27 @@
 // A restore over the running cluster: builds the data, plans, asks for confirmation, then stages
 // and commits.
-import { X509Certificate } from 'node:crypto';
+import { X509Certificate, randomUUID } from 'node:crypto';
 import { highestRevision, isOwnedBy, surveyMembers } from '../../backup/index.ts';
+import { issuedRevisions } from '../../backup/issued-revisions.ts';
 import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
 import { KubernetesApi, readClientState } from '../../kubernetes/index.ts';
 import { readPemFileSync } from '../../platform/user-files.ts';
+import type { Accounts } from '../../wire/gen/archive.ts';
 import {
-  currentAccessOf,
-  requireNoRevocation,
-  type CurrentAccess,
+  currentAccounts,
+  decidesAccess,
+  requireNoAuth,
+  requireSameAccounts,
 } from '../access/current-access.ts';
-import { isAuthEnabled, wasAuthEnabledSince } from '../access/keep-auth.ts';
-import { accessEditor } from '../access/restored-access.ts';
+import { summaryOf } from '../access/declared-access.ts';
+import { editDatabase } from '../access/edit-database.ts';
+import { lastAccess, type LastAccess } from '../access/last-access.ts';
+import { tryRecordRevision } from '../record-revision.ts';
 import { withSnapshotFile, type BuiltSnapshot } from '../point-in-time/restored-state.ts';
 import type { InPlaceTarget, Outcome, Plan, Restore } from '../request.ts';
 import { LostClusterRestore, bumpAfterLoss, type LostCluster } from './lost-cluster.ts';
 import { newCaAdvice } from './new-ca.ts';
-import { planRestore, type RestorePlan } from './plan.ts';
+import { planRestore, surveyCluster, type RestorePlan } from './plan.ts';
 import { RestoreRecord } from './record.ts';
 import type { SafetySpace } from './safety-backup.ts';
 import { planSafetySpace } from './safety-space.ts';
@@ -24,7 +29,7 @@ import { restoreInPlace } from './stage-and-commit.ts';
 
 interface Cluster extends InPlaceTarget {
   readonly record: RestoreRecord | undefined;
-  readonly current: CurrentAccess | undefined;
+  readonly current: Accounts | undefined;
   readonly space: SafetySpace;
   /** Set when all volumes are empty. */
   readonly empty: { readonly rescue: LostClusterRestore; readonly lost: LostCluster } | undefined;
@@ -60,11 +65,9 @@ export async function restoreOverCluster(
       target,
       target.takesSafetyBackup ? databaseBytes : 0,
     );
-    const warned = { ...point, warnings: [...point.warnings, ...space.warnings] };
-    const current = lost === undefined ? await currentAccessOf(access) : undefined;
-    const keepsAuth =
-      !target.disablesAuth &&
-      (lost ? wasAuthEnabledSince(restore.catalog, point) : await isAuthEnabled(access));
+    const current = lost === undefined ? await runningAccounts(target) : undefined;
+    const last = await accessToKeep(restore, target, current);
+    const warned = { ...point, warnings: [...point.warnings, ...space.warnings, ...last.warnings] };
     const cluster = {
       ...target,
       record,
@@ -72,21 +75,45 @@ export async function restoreOverCluster(
       space,
       empty: rescue && lost && { rescue, lost },
     };
-    const editAccess = accessEditor({
-      keepsAuth,
-      current,
-      hasClients: kit?.clients !== undefined,
-      ledger: access.stateDir === undefined ? undefined : readClientState(access.stateDir).ledger,
-      isOwnBackup: isOwnedBy(point.backup, access),
-      login: access.login,
-      certificateUser: certificateUserOf(target),
-    });
-    return await withSnapshotFile(source, point, editAccess, (built) =>
+    const edit = (database: string) =>
+      editDatabase(database, {
+        newest: target.restoresAuth ? undefined : last.accounts,
+        running: current,
+        wasAuthEnabled: last.wasAuthEnabled,
+        disablesAuth: target.disablesAuth,
+        rootPassword: lost && target.rootPassword,
+        hasClients: kit?.clients !== undefined,
+        ledger: access.stateDir === undefined ? undefined : readClientState(access.stateDir).ledger,
+        login: access.login,
+        certificateUser: certificateUserOf(target),
+        saltSeed: randomUUID(),
+      });
+    return await withSnapshotFile(source, point, edit, (built) =>
       planAndRestore({ ...restore, point: warned }, cluster, built),
     );
   } finally {
     api?.close();
   }
+}
+
+async function runningAccounts(target: InPlaceTarget): Promise<Accounts | undefined> {
+  const { participants } = await surveyCluster(target.access, target.allowsAbsent);
+  const current = await currentAccounts(participants);
+  if (current === undefined && !target.restoresAuth) await requireNoAuth(target.access);
+  return current;
+}
+
+async function accessToKeep(
+  restore: Restore,
+  { access, restoresAuth, isUndo }: InPlaceTarget,
+  current: Accounts | undefined,
+): Promise<LastAccess> {
+  // The restore that is undone may have disabled authentication.
+  if (isUndo && current?.isEnabled === false && restore.point.backup.isAuthEnabled === true)
+    return { accounts: undefined, wasAuthEnabled: true, warnings: [] };
+  if (current !== undefined && (await decidesAccess(current, access, restore)))
+    return { accounts: current, wasAuthEnabled: current.isEnabled, warnings: [] };
+  return lastAccess(restore, !restoresAuth);
 }
 
 async function planAndRestore(
@@ -110,13 +137,9 @@ async function planAndRestore(
       key: source.key,
       settings: cluster.settings,
       snapshot,
-      async checkCurrent() {
-        await requireNoRevocation(access, cluster.current);
-        const mayOpen = !built.auth.isEnabled && !cluster.disablesAuth && empty === undefined;
-        if (mayOpen && (await isAuthEnabled(access)))
-          throw new Error(
-            'authentication was enabled after the restore was planned. Run the restore again',
-          );
+      async beforeCommit({ revision, clusterId }) {
+        if (empty === undefined) await requireSameAccounts(plan.participants, cluster.current);
+        if (plan.revisionBump > 0) await tryRecordRevision(restore, revision, clusterId, ['']);
       },
       space: cluster.space,
       isSafe: empty === undefined && cluster.takesSafetyBackup,
@@ -136,7 +159,8 @@ async function propose(
   const { access, record, empty, revisionBump } = cluster;
   const { backup } = point;
   const restored = state?.revision ?? point.revision;
-  const newest = Math.max(highestRevision(catalog), restored);
+  const issued = (await issuedRevisions(source.destination)).at(-1)?.revision ?? 0;
+  const newest = Math.max(highestRevision(catalog), issued, restored);
   if (empty !== undefined) {
     const { lost, rescue } = empty;
     if (state?.successor !== undefined && isOwnedBy(backup, access) && cluster.requiresEmpty)
@@ -157,8 +181,9 @@ async function propose(
     archivedRevision: newest,
   });
   const safety = cluster.takesSafetyBackup ? source.destination.label : undefined;
+  const currentAuth = cluster.current && summaryOf(cluster.current);
   return {
-    shown: { kind: 'in-place', point, state, auth, plan, currentAuth: cluster.current, safety },
+    shown: { kind: 'in-place', point, state, auth, plan, currentAuth, safety },
     prepare: () => Promise.resolve(plan),
   };
 }

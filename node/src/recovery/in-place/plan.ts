@@ -60,6 +60,30 @@ export async function planRestore(
   backup: Manifest,
   { bump, generationFloor, allowAbsent, restoredRevision, archivedRevision = 0 }: PlanOptions,
 ): Promise<RestorePlan> {
+  const { participants, absent, clusterId, now } = await surveyCluster(access, allowAbsent);
+  const newest = Math.max(now.revision, ...participants.map(({ survey }) => survey.revision));
+  const held = restoredRevision ?? backup.content.revision;
+  const revisionBump = bump === 0 ? 0 : Math.max(newest, archivedRevision, held) - held + bump;
+  return {
+    cluster: access.name,
+    clusterId,
+    backup,
+    isOwnBackup: isOwnedBy(backup, access),
+    participants,
+    absent,
+    now: { ...now, revision: newest },
+    revisionAfter: held + revisionBump,
+    revisionBump,
+    generation:
+      1 + Math.max(generationFloor, ...participants.map(({ survey }) => survey.generation)),
+  };
+}
+
+/**
+ * Read-only.
+ * @throws BackupError Refused, Source
+ */
+export async function surveyCluster(access: ClusterAccess, allowAbsent: boolean) {
   const { members, now } = await membersAndContent(access);
   const participants: Participant[] = [];
   const absent: { name: string; reason: string }[] = [];
@@ -85,22 +109,7 @@ export async function planRestore(
   if (clusterIds.size > 1) {
     throw new BackupError('Refused', `the members belong to ${clusterIds.size} different clusters`);
   }
-  const newest = Math.max(now.revision, ...participants.map(({ survey }) => survey.revision));
-  const held = restoredRevision ?? backup.content.revision;
-  const revisionBump = bump === 0 ? 0 : Math.max(newest, archivedRevision, held) - held + bump;
-  return {
-    cluster: access.name,
-    clusterId: [...clusterIds][0] ?? '',
-    backup,
-    isOwnBackup: isOwnedBy(backup, access),
-    participants,
-    absent,
-    now: { ...now, revision: newest },
-    revisionAfter: held + revisionBump,
-    revisionBump,
-    generation:
-      1 + Math.max(generationFloor, ...participants.map(({ survey }) => survey.generation)),
-  };
+  return { participants, absent, clusterId: [...clusterIds][0] ?? '', now };
 }
 
 async function membersAndContent(access: ClusterAccess) {

@@ -97,6 +97,7 @@ beforeEach(async () => {
         isLearner: false,
         generation: 1,
         hasLeader: true,
+        auth: { revision: 1, isEnabled: false },
         members: peers[i]!.members,
         lastTerm: 2,
         lastIndex: 5,
@@ -216,10 +217,10 @@ test("a lost commit response is resolved from the member's state", async () => {
 
 test('an interruption before the commit is reported, and drops the staged data', async () => {
   const controller = new AbortController();
-  const checkCurrent = async () => controller.abort(new Error('Ctrl-C'));
+  const beforeCommit = async () => controller.abort(new Error('Ctrl-C'));
   const more = {
     signal: controller.signal,
-    checkCurrent,
+    beforeCommit,
     note: (line: string) => events.push(line),
   };
   await expect(restore(recorded, more)).rejects.toThrow('nothing has changed: Ctrl-C');

@@ -33,10 +33,10 @@ export interface InPlaceOptions extends SafetyOptions {
   readonly record: ((staged: Staged) => Promise<Undo>) | undefined;
   readonly snapshot: SnapshotFile;
   /**
-   * Called after staging.
+   * Called while writes are held, if they are.
    * @throws Error if the snapshot must no longer be restored
    */
-  readonly checkCurrent?: () => Promise<void>;
+  readonly beforeCommit?: (staged: Staged) => Promise<void>;
   /** Holds writes and takes a safety backup first. Without it, concurrent writes are lost. */
   readonly isSafe?: boolean;
   /** How long to retry the commit on an unreachable member. Default: 30 s. */
@@ -65,9 +65,9 @@ export async function restoreInPlace(
   signal?.addEventListener('abort', () => note(`interrupted: ${reaction}`));
   try {
     staged = await unlessAborted(stageAll(plan, options), signal);
-    await options.checkCurrent?.();
     if (options.isSafe === true) held = await saveForSafety(plan, staged.clusterId, options);
     await requireSameMembers(plan);
+    await options.beforeCommit?.(staged);
     await held?.confirm();
     signal?.throwIfAborted();
     reaction = 'the commit has begun and cannot be cancelled; waiting for it to finish';

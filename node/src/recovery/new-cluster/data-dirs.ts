@@ -34,20 +34,20 @@ export async function restoreNew(
   source: ArchiveSource,
   point: RestorePoint,
   target: NewCluster,
-  editAccess?: (database: string) => Promise<AuthSummary>,
-): Promise<{ revision: number; state: RestoredState | undefined }> {
+  edit?: (database: string) => Promise<AuthSummary>,
+): Promise<{ revision: number; state: RestoredState | undefined; auth: AuthSummary | undefined }> {
   const { world, logger } = tool();
   const { members, made } = await checkNewCluster(target);
   let placed: string | undefined;
   let revision = 0;
   let state: RestoredState | undefined;
+  let auth: AuthSummary | undefined;
   try {
     for (const { paths } of members) {
       await world.disk.makeDirectory(paths.snapDir);
       if (placed === undefined) {
         state = await buildDatabase(source, point, paths.database);
-        const auth = await editAccess?.(paths.database);
-        if (state && auth) state = { ...state, auth };
+        auth = await edit?.(paths.database);
         placed = paths.database;
       } else await copyFile(placed, paths.database);
     }
@@ -60,7 +60,7 @@ export async function restoreNew(
     for (const directory of made) await world.disk.removeDirectory(directory);
     throw error;
   }
-  return { revision, state };
+  return { revision, state, auth };
 }
 
 /**

@@ -1,44 +1,54 @@
 // A restore into the data directories of a new cluster. It overwrites nothing, so it needs no
 // confirmation.
 import { highestRevision } from '../../backup/index.ts';
-import { wasAuthEnabledSince } from '../access/keep-auth.ts';
-import { accessEditor } from '../access/restored-access.ts';
-import { rehearse, withSnapshotFile } from '../point-in-time/restored-state.ts';
+import { issuedRevisions, tagOf, type IssuedRevision } from '../../backup/issued-revisions.ts';
+import { editDatabase } from '../access/edit-database.ts';
+import { lastAccess } from '../access/last-access.ts';
+import { withSnapshotFile } from '../point-in-time/restored-state.ts';
+import { tryRecordRevision } from '../record-revision.ts';
 import type { NewClusterTarget, Outcome, Restore } from '../request.ts';
 import { checkNewCluster, restoreNew } from './data-dirs.ts';
 
 /** No deployment tool is known to manage the new cluster. */
-const UNMANAGED = {
-  hasClients: false,
-  ledger: undefined,
-  isOwnBackup: true,
-  certificateUser: undefined,
-};
+const UNMANAGED = { hasClients: false, ledger: undefined, certificateUser: undefined };
 
 export async function restoreNewCluster(
   restore: Restore,
   target: NewClusterTarget,
 ): Promise<Outcome> {
-  const { source, catalog, point, operator } = restore;
-  const bump = bumpOf(restore, target);
-  const cluster = { ...target, revisionBump: bump };
+  const { source, catalog, operator } = restore;
+  await checkNewCluster(target);
+  const bump = bumpOf(restore, target, await issuedRevisions(source.destination));
+  const last = await lastAccess(restore, !target.restoresAuth);
+  const point = { ...restore.point, warnings: [...restore.point.warnings, ...last.warnings] };
+  const id = idOf(restore, target);
+  const edit = (database: string) =>
+    editDatabase(database, {
+      ...target,
+      ...UNMANAGED,
+      newest: target.restoresAuth ? undefined : last.accounts,
+      wasAuthEnabled: last.wasAuthEnabled,
+      saltSeed: `${point.backup.snapshot.sha256} ${target.initialCluster}`,
+    });
   const hasArchive = catalog.timelines.length > 0;
   const plan = { kind: 'new-cluster', point, bump, hasArchive } as const;
-  const editAccess =
-    !target.disablesAuth && wasAuthEnabledSince(catalog, point)
-      ? accessEditor({ ...UNMANAGED, keepsAuth: true, login: target.login })
-      : undefined;
   if (restore.isPlanOnly) {
-    await checkNewCluster(cluster);
-    const { state, auth } = editAccess
-      ? await withSnapshotFile(source, point, editAccess, (built) => Promise.resolve(built))
-      : { state: await rehearse(source, point), auth: undefined };
+    const { state, auth } = await withSnapshotFile(source, point, edit, (built) =>
+      Promise.resolve(built),
+    );
     operator.showPlan({ ...plan, state, auth });
     return { kind: 'planned' };
   }
   operator.showPlan(plan);
-  const { revision, state } = await restoreNew(source, point, cluster, editAccess);
-  return { kind: 'new-cluster', point, state, revision, dataDirs: target.dataDirs };
+  const restored = await restoreNew(source, point, { ...target, revisionBump: bump }, edit);
+  const { dataDirs } = target;
+  if (bump > 0) await tryRecordRevision(restore, restored.revision, id, dataDirs.keys());
+  return { kind: 'new-cluster', point, ...restored, dataDirs };
+}
+
+/** The same for the commands that each restore one member of a cluster. */
+function idOf({ point }: Restore, { initialCluster, token }: NewClusterTarget): string {
+  return [point.backup.name, initialCluster.split(',').toSorted(), token].join(' ');
 }
 
 /**
@@ -46,15 +56,28 @@ export async function restoreNewCluster(
  * multiple of the default, so that members which are restored separately get the same one while the
  * source keeps writing.
  */
-function bumpOf({ catalog, point }: Restore, target: NewClusterTarget): number {
+function bumpOf(
+  restore: Restore,
+  target: NewClusterTarget,
+  issued: readonly IssuedRevision[],
+): number {
+  const { catalog, point } = restore;
   const bump = target.revisionBump;
   if (target.isBumpExact) return bump;
-  const { backups, timelines } = catalog;
-  // A safety backup is the last one before a restore raised the revision.
-  const raised = backups.flatMap(({ restore, content }) =>
-    restore ? content.revision + bump : [],
-  );
   const bumpsTo = (revision: number): number => Math.max(revision - point.revision, 0) / bump;
+  const last = issued.filter(({ revision }) => revision === issued.at(-1)?.revision);
+  const members = [...target.dataDirs.keys()].map(tagOf);
+  const isOfOtherMember = (one: IssuedRevision): boolean =>
+    one.restore === tagOf(idOf(restore, target)) && !members.includes(one.member);
+  if (last[0] !== undefined && last.every(isOfOtherMember))
+    return bump * Math.max(Math.round(bumpsTo(last[0].revision)), 1);
+
+  const { backups, timelines } = catalog;
+  const raised = [
+    ...last.map(({ revision }) => revision),
+    // A safety backup is the last one before a restore raised the revision.
+    ...backups.flatMap(({ restore: link, content }) => (link ? content.revision + bump : [])),
+  ];
   const highest = highestRevision(catalog);
   const archived = timelines.length > 0 ? Math.ceil(bumpsTo(highest)) : 0;
   return bump * (1 + Math.max(archived, Math.round(bumpsTo(Math.max(highest, ...raised)))));

@@ -1,13 +1,15 @@
 // Creates a member's data directory for a new cluster from a snapshot file (etcd:
 // etcdutl/snapshot/v3_snapshot.go, Restore). Validation runs before any write, and a later failure
 // leaves no partial directory.
+import { AuthRecords } from '../../auth/records.ts';
+import { retireLeases } from '../../lease/lease-bucket.ts';
 import type { DataPaths } from '../../server-flags/paths.ts';
 import { assertAdvertised, plannedCluster } from '../../server/data-dir/bootstrap-plan.ts';
 import { writeRestoredMember } from '../../server/restore/restored-member.ts';
 import { checkFile } from '../../storage/index.ts';
 import { withDecompressed } from './compressed-snapshot.ts';
 import { copyDatabase, readSnapshotFile, type Progress } from './snapshot-file.ts';
-import { pathsOf, requireFile, type Tool } from './world.ts';
+import { pathsOf, requireFile, withBackend, type Tool } from './world.ts';
 
 export interface RestoreOptions {
   readonly snapshot: string;
@@ -19,19 +21,27 @@ export interface RestoreOptions {
   readonly initialClusterToken: string;
   readonly advertisePeerUrls: readonly string[];
   readonly skipHashCheck: boolean;
-  /** Added to the latest revision, which is then marked as compacted. 0 disables this. */
+  /** Added to the latest revision, which is then marked as compacted. 0 gives etcd's result. */
   readonly bumpRevision: number;
   readonly progress?: Progress;
 }
 
+export interface RestoredSnapshot {
+  readonly revision: number;
+  readonly isAuthEnabled: boolean;
+}
+
 /** @throws ConfigError, Error */
-export async function restoreSnapshot(tool: Tool, options: RestoreOptions): Promise<void> {
+export async function restoreSnapshot(
+  tool: Tool,
+  options: RestoreOptions,
+): Promise<RestoredSnapshot> {
   const cluster = plannedCluster(options, options.initialCluster);
   await assertAdvertised(options, cluster.local, options.initialCluster);
   const paths = pathsOf(options.dataDir, options.walDir);
   await requireEmpty(tool, paths);
   await requireFile(tool, options.snapshot);
-  await withDecompressed(options.snapshot, (snapshot) =>
+  return withDecompressed(options.snapshot, (snapshot) =>
     writeDataDir(tool, paths, cluster, { ...options, snapshot }),
   );
 }
@@ -41,7 +51,7 @@ async function writeDataDir(
   paths: DataPaths,
   cluster: ReturnType<typeof plannedCluster>,
   options: RestoreOptions,
-): Promise<void> {
+): Promise<RestoredSnapshot> {
   const databaseBytes = await readSnapshotFile(options.snapshot, options.skipHashCheck);
   const problems = await checkFile(tool.world, options.snapshot);
   if (problems.length > 0) throw new Error(problems.join('\n'));
@@ -51,7 +61,12 @@ async function writeDataDir(
     await disk.makeDirectory(paths.snapDir);
     await copyDatabase(options.snapshot, databaseBytes, paths.database, options.progress);
     await disk.syncDirectory(paths.snapDir);
-    await writeRestoredMember(tool, paths, cluster, options.bumpRevision);
+    const isAuthEnabled = await withBackend(tool, paths.database, (backend) => {
+      if (options.bumpRevision > 0) retireLeases(backend);
+      return new AuthRecords(backend).isEnabled;
+    });
+    const revision = await writeRestoredMember(tool, paths, cluster, options.bumpRevision);
+    return { revision, isAuthEnabled };
   } catch (error) {
     await disk.removeDirectory(isNew ? paths.dataDir : paths.memberDir);
     await disk.removeDirectory(paths.walDir);

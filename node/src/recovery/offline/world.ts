@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 import type { Logger, World } from '../../base/index.ts';
 import { LockedError, MissingModuleError, createLogger, realWorld } from '../../platform/index.ts';
 import { dataPaths, type DataPaths } from '../../server-flags/paths.ts';
+import { Backend } from '../../storage/index.ts';
 
 export interface Tool {
   readonly world: World;
@@ -48,4 +49,18 @@ export async function requireMember(
 
 export function pathsOf(dataDir: string, walDir = ''): DataPaths {
   return dataPaths({ dataDir, walDir });
+}
+
+/** Commits what `work` changes in a database that no member has open. */
+export async function withBackend<T>(
+  { world, logger }: Tool,
+  database: string,
+  work: (backend: Backend) => T,
+): Promise<T> {
+  const backend = await Backend.open(world, database, { logger });
+  try {
+    return work(backend);
+  } finally {
+    await backend.close();
+  }
 }

@@ -6,7 +6,9 @@ import {
   surveyDisk,
   whileLocked,
   type DiskSurvey,
+  type KnownProgress,
 } from '../../server/index.ts';
+import { buildConfig } from '../../server-flags/index.ts';
 import { RealDisk } from '../../platform/real-disk.ts';
 import { pathsOf, type Tool } from '../offline/world.ts';
 import { planRecovery, type RecoveryPlan } from './plan.ts';
@@ -47,9 +49,14 @@ export async function planForDisks(
   return { ...plan, renames };
 }
 
-export async function recoverDisks(tool: Tool, { survivor, renames }: DiskPlan): Promise<void> {
+export async function recoverDisks(
+  tool: Tool,
+  { survivor, renames }: DiskPlan,
+  known?: KnownProgress,
+): Promise<void> {
   const paths = pathsOf(survivor.dataDir);
-  await whileLocked(tool, paths, () => forceNewClusterOffline(tool.world, tool.logger, paths));
+  const config = buildConfig(new Map([['data-dir', survivor.dataDir]]));
+  await whileLocked(tool, paths, () => forceNewClusterOffline(tool, config, known));
   // Rename these last, so that they are untouched if recovering the survivor fails.
   for (const { from, to } of renames) await tool.world.disk.rename(from, to);
 }

@@ -2,7 +2,6 @@
 // step can be repeated after a crash, and none deletes data.
 import type { CopyPosition, Promotion } from '../../base/index.ts';
 import {
-  markCompacted,
   membersOfData,
   promotionIn,
   replaceMembers,
@@ -55,7 +54,7 @@ async function prepare(
     finish(replay, undefined);
     copy.setOrigin(undefined);
     replaceMembers(place, replay, cluster, formerMembers);
-    if (revisionBump > 0) markCompacted(backend, position.revision + revisionBump);
+    if (revisionBump > 0) replay.breakWithPast(position.revision + revisionBump);
     setPromotion(backend.bucket('meta'), promotion);
   }
   const paths = pathsIn(copyDirectories(place).current);

@@ -2,6 +2,7 @@
 // docs/design/standby.md.
 import {
   NEW_PRIMARY,
+  REVISION_BUMP,
   formatId,
   type CopyPosition,
   type Promotion,
@@ -10,8 +11,6 @@ import {
 import { compareTimelines } from '../../backup/archive/history.ts';
 import { plannedCluster } from '../../server/index.ts';
 
-/** As in a restore. */
-const REVISION_BUMP = 1_000_000_000;
 /** How long members with the same source may take to reach the same entry. */
 const LEVELING_MS = 1_500;
 /** How long the others are awaited: by a majority that has everything, and by any other group. */

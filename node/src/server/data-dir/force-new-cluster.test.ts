@@ -1,114 +1,116 @@
 // A surviving member after a power failure, whose database can be ahead of its log.
 import { expect, test } from 'vitest';
-import { SILENT_LOGGER, textFromUtf8 } from '../../base/index.ts';
+import { REVISION_BUMP, SILENT_LOGGER, utf8FromText, type World } from '../../base/index.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
-import { Membership, type ClusterMember } from '../../apply/index.ts';
-import { Wal } from '../../storage/index.ts';
-import { MemoryBackend } from '../../storage/mvcc/testing/memory-backend.ts';
-import { decode, encode } from '../../wire/index.ts';
-import { ConfChange, ConfChangeType, EntryType, type Entry } from '../../wire/gen/raft.ts';
-import { dataPaths } from '../../server-flags/paths.ts';
-import { forcedNewCluster } from './force-new-cluster.ts';
+import { ConsistentIndex, Membership, type ClusterMember } from '../../apply/index.ts';
+import { AuthRecords } from '../../auth/index.ts';
+import { buildConfig, dataPaths } from '../../server-flags/index.ts';
+import { Backend, CommittedReader, Wal, newestRevisionIn } from '../../storage/index.ts';
+import { QUICK_CLOCK } from '../../storage/mvcc/testing/quick-clock.ts';
+import { encode } from '../../wire/index.ts';
+import { Accounts } from '../../wire/gen/archive.ts';
+import { Metadata } from '../../wire/gen/etcdserver.ts';
+import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
+import { ConfChange, Entry, EntryType } from '../../wire/gen/raft.ts';
+import { PutRequest } from '../../wire/gen/rpc.ts';
+import { confChangeOf } from '../member/member-change.ts';
+import { prepareDatabase } from '../member/new-database.ts';
+import { forceNewClusterOffline, restart } from './restart.ts';
 
 const logger = SILENT_LOGGER;
-const START = { index: 0, term: 0 };
-const paths = dataPaths({ dataDir: '/data', walDir: '/wal' });
-const member = (id: bigint) => ({
+const config = buildConfig(new Map([['data-dir', '/data']]));
+const paths = dataPaths(config);
+const member = (id: bigint, isLearner = false): ClusterMember => ({
   id,
   name: `m${id}`,
   peerUrls: [`http://m${id}:2380`],
   clientUrls: [],
-  isLearner: false,
+  isLearner,
+});
+const THREE = [member(1n), member(2n), member(3n)];
+
+const put = (index: number): Entry => {
+  const request = { put: PutRequest.create({ key: utf8FromText(`key ${index}`) }) };
+  const data = encode(InternalRaftRequest, InternalRaftRequest.create(request));
+  return Entry.create({ term: 2, index, data });
+};
+const change = (index: number, what: Parameters<typeof confChangeOf>[0]): Entry => {
+  const data = encode(ConfChange, confChangeOf(what));
+  return Entry.create({ type: EntryType.EntryConfChange, term: 2, index, data });
+};
+
+/** The disk of member 1, which has recorded only the first entry as committed. */
+async function survivor(members: ClusterMember[], entries: Entry[], index = 0, term = 2) {
+  const random = { uint32: () => 4, bytes: (length: number) => new Uint8Array(length) };
+  const world: World = { disk: new MemoryDisk(), clock: QUICK_CLOCK, random };
+  await world.disk.makeDirectory(paths.snapDir);
+  const metadata = encode(Metadata, { nodeId: 1n, clusterId: 1n });
+  const wal = await Wal.create(world.disk, paths.walDir, metadata, { logger });
+  await wal.save({ term: 3, vote: 1n, commit: 1 }, entries, true);
+  await wal.close();
+  const backend = await Backend.open(world, paths.database, { logger });
+  prepareDatabase(backend);
+  const membership = new Membership({ clusterId: 1n, localId: 1n, maxLearners: 1, logger });
+  membership.recover(backend);
+  for (const one of members) membership.add(one);
+  const position = new ConsistentIndex();
+  position.set(index, term);
+  position.write(backend.bucket('meta'));
+  await backend.close();
+  return { world, logger };
+}
+
+const start = (tools: Awaited<ReturnType<typeof survivor>>) =>
+  restart({ ...tools, config, onFatal() {}, onWalSync() {} }, paths);
+
+test.each([
+  ['ends where the log does', 5, 2, 1],
+  ['is ahead of the log', 9, 2, 1],
+  ['is ahead of the log by a term', 9, 4, 1],
+  ['has replaced entries of the log', 3, 3, 3],
+  ['is behind the log', 2, 2, 4],
+])('a member whose database %s becomes the only member', async (_, index, term, revision) => {
+  const tools = await survivor(THREE, [1, 2, 3, 4, 5].map(put), index, term);
+  await forceNewClusterOffline(tools, config);
+  const { backend, membership, log } = await start(tools);
+
+  expect(membership.list()).toEqual([member(1n)]);
+  expect([2n, 3n].map((id) => membership.isRemoved(id))).toEqual([true, true]);
+  expect(newestRevisionIn(backend)).toBe(revision + REVISION_BUMP);
+  // A member that joins must not be given a log that lacks changes of the database.
+  expect(log.base.index).toBe(Math.max(index, 5) + 1);
+  const files = new CommittedReader(tools.world.disk, paths.walDir);
+  const entries = await files.read(1, log.base, Infinity);
+  expect(entries.at(-1)?.index).toBeLessThan(log.base.index);
 });
 
 test.each([
-  ['ends where the log does', 5, 2, 0, 5],
-  ['is ahead of the log', 9, 2, 9, 9],
-  ['is ahead of the log by a term', 9, 4, 9, 9],
-  ['has replaced entries of the log', 3, 3, 3, 5],
-  ['is behind the log', 2, 2, 0, 5],
-])(
-  'a member whose database %s becomes the only member',
-  async (_, index, term, expectedStart, expectedCommit) => {
-    const disk = new MemoryDisk();
-    await disk.makeDirectory(paths.snapDir);
-    const options = { logger, segmentBytes: 64 * 1024 };
-    const wal = await Wal.create(disk, '/wal', new Uint8Array(0), options);
-    const entries = [1, 2, 3, 4, 5].map((index): Entry => ({
-      type: EntryType.EntryNormal,
-      term: 2,
-      index,
-      data: new Uint8Array(0),
-    }));
-    await wal.save({ term: 3, vote: 1n, commit: 1 }, entries, true);
-    const state = await Wal.read(disk, '/wal', START, logger);
-    const membership = new Membership({ clusterId: 1n, localId: 1n, maxLearners: 1, logger });
-    membership.recover(new MemoryBackend());
-    for (const id of [1n, 2n, 3n]) membership.add(member(id));
-
-    const parts = { disk, paths, wal, membership, localId: 1n, logger };
-    const log = { ...state, start: START };
-    const forced = await forcedNewCluster({ ...parts, log, stored: { index, term } });
-    await wal.close();
-
-    // Members that join later must not be given a log that lacks entries of the database.
-    expect(forced.start.index).toBe(expectedStart);
-    const written = await Wal.read(disk, '/wal', forced.start, logger);
-    expect(written.entries).toEqual(forced.entries);
-    expect(written.entries.map(({ index }) => index)).toEqual(
-      Array.from({ length: expectedCommit + 2 - expectedStart }, (_, i) => expectedStart + i + 1),
-    );
-    expect(written.hardState.commit).toBe(expectedCommit + 2);
-    const changes = written.entries.filter(({ type }) => type === EntryType.EntryConfChange);
-    expect(changes.map(({ index }) => index)).toEqual([expectedCommit + 1, expectedCommit + 2]);
-  },
-);
-
-const { ConfChangeAddNode, ConfChangeRemoveNode } = ConfChangeType;
-
-/** Returns the types and targets of the changes that make `localId` the only member. */
-async function changesFor(localId: bigint, members: readonly ClusterMember[], log: Entry[]) {
-  const disk = new MemoryDisk();
-  const wal = await Wal.create(disk, '/wal', new Uint8Array(0), { logger });
-  const membership = new Membership({ clusterId: 1n, localId, maxLearners: 1, logger });
-  membership.recover(new MemoryBackend());
-  for (const one of members) membership.add(one);
-  const state = {
-    entries: log,
-    hardState: { term: 2, vote: 0n, commit: 1 },
-    start: START,
-  };
-  const parts = { disk, paths, wal, log: state, membership, localId, stored: START, logger };
-  const { entries } = await forcedNewCluster(parts).finally(() => wal.close());
-  return entries.slice(log.length).map(({ data }) => {
-    const { type, nodeId, context } = decode(ConfChange, data);
-    return [type, nodeId, textFromUtf8(context)?.includes('"isPromote":true') ?? false];
-  });
-}
-
-test.each<[string, ClusterMember[], boolean]>([
-  ['is a learner', [member(1n), member(2n), { ...member(3n), isLearner: true }], true],
-  ['is missing from its own member list', [member(1n), member(2n)], false],
-])(
-  'a member that %s becomes a voter before the others are removed',
-  async (_, members, isPromoted) => {
-    expect(await changesFor(3n, members, [])).toEqual([
-      [ConfChangeAddNode, 3n, isPromoted],
-      [ConfChangeRemoveNode, 1n, false],
-      [ConfChangeRemoveNode, 2n, false],
-    ]);
-  },
-);
+  ['is a learner', [member(1n, true), member(2n), member(3n)]],
+  ['is missing from its own member list', [member(2n), member(3n)]],
+])('a member that %s becomes the only voter', async (_, members) => {
+  const added = change(1, { verb: 'add', id: 4n, peerUrls: ['http://m4:2380'] });
+  const tools = await survivor(members, [added]);
+  await forceNewClusterOffline(tools, config);
+  const { membership } = await start(tools);
+  expect(membership.list()).toMatchObject([{ id: 1n, isLearner: false }]);
+  expect(membership.isRemoved(4n)).toBe(true);
+});
 
 test('a removed member cannot start a new cluster, and the error gives an alternative', async () => {
-  const change = ConfChange.create({ type: ConfChangeRemoveNode, nodeId: 1n });
-  const removal = {
-    type: EntryType.EntryConfChange,
-    term: 2,
-    index: 1,
-    data: encode(ConfChange, change),
-  };
-  await expect(changesFor(1n, [member(1n), member(2n)], [removal])).rejects.toThrow(
+  const tools = await survivor(THREE, [change(1, { verb: 'remove', id: 1n })]);
+  await expect(forceNewClusterOffline(tools, config)).rejects.toThrow(
     /was removed.*util snapshot restore/,
   );
+  expect((await start(tools)).membership.list()).toEqual(THREE);
+});
+
+test('the data gets past a known progress, and keeps the newer of two sets of accounts', async () => {
+  const tools = await survivor(THREE, [put(1)]);
+  const newer = Accounts.create({ revision: 7, isEnabled: true });
+  await forceNewClusterOffline(tools, config, { index: 50, revision: 40, accounts: newer });
+  const accounts = Accounts.create({ revision: 6 });
+  await forceNewClusterOffline(tools, config, { index: 2, revision: 2, accounts });
+  const { backend, log } = await start(tools);
+  expect([log.lastIndex, newestRevisionIn(backend)]).toEqual([52, 40 + 2 * REVISION_BUMP]);
+  expect(new AuthRecords(backend).accounts).toEqual(newer);
 });

@@ -5,41 +5,54 @@ import { confStateOf } from '../../apply/index.ts';
 import { SnapshotFiles, Wal, readNewestSnapshot, hasContent } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
-import { LostDatabaseError, type DataPaths } from '../../server-flags/index.ts';
+import {
+  LostDatabaseError,
+  dataPaths,
+  type DataPaths,
+  type ServerConfig,
+} from '../../server-flags/index.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
 import {
   assertConsistent,
   assertKnownVersion,
-  entryUpTo,
   readLostState,
   withTerm,
   type LostState,
 } from '../../integrity/index.ts';
-import { forcedNewCluster } from './force-new-cluster.ts';
+import { declareCluster } from './declaration.ts';
+import {
+  beginForcing,
+  finishForcing,
+  isUnfinished,
+  type KnownProgress,
+} from './force-new-cluster.ts';
 import { forgetJoined, readJoined } from './joined-file.ts';
 import { restartState, type StartState } from './start-state.ts';
 import { saveMissingSnapshotFile } from '../migration/snapshot-file.ts';
 import { adoptV2Store } from '../migration/v2-store.ts';
-import { openStores, walOptions, type BootstrapOptions } from './stores.ts';
-import type { EntryId } from '../../raft/index.ts';
+import { openStores, walOptions, type OpenOptions } from './stores.ts';
+import { discardCheckpointWithoutMarker } from '../restore/promotion-mark.ts';
+import { FIRST_ELECTED_TERM, type EntryId } from '../../raft/index.ts';
 
 type Found = Awaited<ReturnType<typeof inspect>>;
 
 interface RestartPlan {
   /** The last entry in the database. */
   readonly stored: EntryId;
-  /** The files that the start state is built from. A forced start deletes them instead. */
   readonly joined: StartState['joined'];
   readonly lost: LostState | undefined;
 }
 
-export async function restart(options: BootstrapOptions, paths: DataPaths): Promise<Bootstrapped> {
+export async function restart(options: OpenOptions, paths: DataPaths): Promise<Bootstrapped> {
   const { logger, config } = options;
-  const found = await inspect(options, paths);
-  const plan = await planRestart(options, found);
-  const { log, start } = await repair(options, found, plan);
+  let found = await inspect(options, paths);
+  if (config.forceNewCluster || isUnfinished(found.stores.backend, found.stores.membership)) {
+    await force(options, found);
+    found = await inspect(options, paths);
+  }
+  const start = await repair(options, found, await planRestart(options, found));
 
-  const { stores, owner, wal, logConfirmed } = found;
+  const { stores, owner, wal, log, logConfirmed } = found;
   logger.info(
     config.forceNewCluster ? 'restarting as the only member' : 'restarting from the data directory',
     {
@@ -64,7 +77,7 @@ export async function restart(options: BootstrapOptions, paths: DataPaths): Prom
 }
 
 /** Opens the log first, because it says which database belongs to it. */
-async function inspect(options: BootstrapOptions, paths: DataPaths) {
+async function inspect(options: OpenOptions, paths: DataPaths) {
   const { world, logger } = options;
   const newest = await readNewestSnapshot(world.disk, paths.walDir, logger);
   const snapshot = { index: newest.snapshot?.index ?? 0, term: newest.snapshot?.term ?? 0 };
@@ -87,61 +100,81 @@ async function inspect(options: BootstrapOptions, paths: DataPaths) {
   }
   const stores = await openStores(options, paths, owner);
   assertKnownVersion(paths, stores.membership, stores.backend.bucket('meta'));
+  await discardCheckpointWithoutMarker(stores.backend);
   const log = { ...state, start: snapshot };
   return { paths, owner, wal, log, logConfirmed: confirmed, stores };
 }
 
+/**
+ * `--force-new-cluster` for a stopped member. The caller holds the directory's lock.
+ * @throws ConfigError, LostDatabaseError, WalCorruptError, BackendCorruptError
+ */
+export async function forceNewClusterOffline(
+  { world, logger }: Pick<OpenOptions, 'world' | 'logger'>,
+  config: ServerConfig,
+  known?: KnownProgress,
+): Promise<void> {
+  await using closers = new AsyncDisposableStack();
+  const options: OpenOptions = {
+    config,
+    world,
+    logger,
+    onWalSync() {},
+    // Every write is awaited, and rejects with the same error.
+    onFatal() {},
+    onOpened: (close) => closers.defer(close),
+  };
+  await force(options, await inspect(options, dataPaths(config)), known);
+}
+
+/** Closes the files. */
+async function force(options: OpenOptions, found: Found, known?: KnownProgress): Promise<void> {
+  const { paths, wal, log, logConfirmed, stores } = found;
+  const stored = await checkedPosition(options, found, true);
+  await Promise.all([logConfirmed, stores.backend.confirmed]);
+  await beginForcing({ ...stores, paths, log, stored });
+  await stores.backend.close();
+  await wal.close();
+  await finishForcing(options, paths, known);
+}
+
 /** @throws ConfigError, LostDatabaseError if the files do not belong together */
-async function planRestart(
-  { config, world }: BootstrapOptions,
-  found: Found,
-): Promise<RestartPlan> {
-  const { paths, owner, log, stores } = found;
-  const isForced = config.forceNewCluster;
+async function checkedPosition(
+  { config }: OpenOptions,
+  { paths, owner, log, stores }: Found,
+  isForced: boolean,
+): Promise<EntryId> {
   // The consistency check needs the true position and members, which etcd's older databases lack.
   const stored = withTerm(log, stores.consistentIndex, stores.membership);
   stores.consistentIndex.set(stored.index, stored.term);
-  await adoptV2Store({ config, ...stores, snapshot: log.start, log });
+  if (!isUnfinished(stores.backend, stores.membership))
+    await adoptV2Store({ config, ...stores, snapshot: log.start, log });
   await assertConsistent({ paths, ...stores, localId: owner.localId, log, isForced });
-
-  if (isForced) return { stored, joined: undefined, lost: undefined };
-  const joined = await readJoined(world.disk, paths, owner);
-  return { stored, joined, lost: await readLostState(world.disk, paths, owner) };
+  return stored;
 }
 
-async function repair(options: BootstrapOptions, found: Found, plan: RestartPlan) {
-  const {
-    config,
-    world: { disk },
-    logger,
-  } = options;
-  const {
-    paths,
-    wal,
-    stores,
-    owner: { localId },
-  } = found;
-  const { membership, consistentIndex } = stores;
-  await saveMissingSnapshotFile(stores, found.log.start);
-  const log = config.forceNewCluster
-    ? await forcedNewCluster({
-        disk,
-        paths,
-        wal,
-        log: found.log,
-        membership,
-        localId,
-        stored: plan.stored,
-        logger,
-      })
-    : found.log;
-  // A forced start accepts the log's term, even if the database has another.
-  const stored = config.forceNewCluster ? entryUpTo(log, plan.stored.index) : plan.stored;
-  const start = restartState({ ...plan, localId, log, stored, membership });
-  if (start.joined === undefined) await forgetJoined(disk, paths);
+async function planRestart(options: OpenOptions, found: Found): Promise<RestartPlan> {
+  const { disk } = options.world;
+  const { paths, owner } = found;
+  const stored = await checkedPosition(options, found, false);
+  const joined = await readJoined(disk, paths, owner);
+  return { stored, joined, lost: await readLostState(disk, paths, owner) };
+}
+
+async function repair({ world }: OpenOptions, found: Found, plan: RestartPlan) {
+  const { paths, log, stores, owner } = found;
+  const { backend, membership, consistentIndex } = stores;
+  await saveMissingSnapshotFile(stores, log.start);
+  const start = restartState({ ...plan, localId: owner.localId, log, membership });
+  if (start.joined === undefined) await forgetJoined(world.disk, paths);
   // A database restored by etcdutl still has the configuration of its original cluster.
   consistentIndex.confState = confStateOf(membership.list());
-  return { log, start };
+  // The member declares a restored cluster itself, because etcdutl may have restored it.
+  if (log.start.index > 0 && log.hardState.term < FIRST_ELECTED_TERM) {
+    declareCluster(backend, membership, world.random);
+    await backend.commitNow();
+  }
+  return start;
 }
 
 /**
@@ -149,7 +182,7 @@ async function repair(options: BootstrapOptions, found: Found, plan: RestartPlan
  * whether a non-empty database exists.
  */
 async function adoptSnapshotDatabase(
-  options: BootstrapOptions,
+  options: OpenOptions,
   paths: DataPaths,
   snapshotIndex: number,
   logConfirmed: Promise<void>,

@@ -1,5 +1,6 @@
 // Opens the database and what is kept in it, for a first start and for a restart.
 import type { Logger, World } from '../../base/index.ts';
+import { threshold } from '../../platform/thresholds.ts';
 import { Membership, type ClusterMember, ConsistentIndex } from '../../apply/index.ts';
 import { Backend, BackendTimes, CheckpointTotals, SnapshotFiles } from '../../storage/index.ts';
 import type { DataPaths, ServerConfig } from '../../server-flags/index.ts';
@@ -7,7 +8,7 @@ import type { Bootstrapped } from '../member/member-deps.ts';
 import type { BootstrapPlan, PeerGet } from './bootstrap-plan.ts';
 
 /** A smaller database is read in about a second, even from a slow volume. */
-export const CHECKPOINT_FROM_BYTES = 128 * 1024 * 1024;
+export const CHECKPOINT_FROM_BYTES = threshold(128 * 1024 * 1024);
 
 export interface DataDirOptions {
   readonly config: ServerConfig;
@@ -26,17 +27,20 @@ export interface DataDirOptions {
   readonly checkpointFromBytes?: number | undefined;
 }
 
-export interface BootstrapOptions extends DataDirOptions {
-  readonly peerGet: PeerGet;
-  /** Returns `--initial-cluster` or the result of discovery. */
-  readonly initialCluster: () => Promise<string>;
+export interface OpenOptions extends DataDirOptions {
   readonly onFatal: (error: unknown) => void;
   /** Receives a function for each opened file, which closes it if the start fails later. */
   readonly onOpened?: ((close: () => Promise<void>) => void) | undefined;
 }
 
+export interface BootstrapOptions extends OpenOptions {
+  readonly peerGet: PeerGet;
+  /** Returns `--initial-cluster` or the result of discovery. */
+  readonly initialCluster: () => Promise<string>;
+}
+
 export async function openStores(
-  options: BootstrapOptions,
+  options: OpenOptions,
   paths: DataPaths,
   { clusterId, localId }: Pick<BootstrapPlan, 'clusterId' | 'localId'>,
 ) {
@@ -85,7 +89,7 @@ export async function openStores(
   return { backend, openBackend, damage, consistentIndex, membership, files };
 }
 
-export function walOptions(options: BootstrapOptions) {
+export function walOptions(options: OpenOptions) {
   return {
     logger: options.logger,
     onFatal: options.onFatal,

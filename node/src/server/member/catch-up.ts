@@ -1,6 +1,7 @@
 // Serves a lagging follower from the leader's log files once memory has dropped the entries. Under
 // a steady load, a follower of a large database would otherwise need one snapshot after another.
 import { formatId, type MemberId } from '../../base/index.ts';
+import { threshold } from '../../platform/thresholds.ts';
 import type { Replica } from '../../raft/index.ts';
 import { CommittedReader } from '../../storage/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
@@ -10,7 +11,7 @@ const BATCH_BYTES = 1024 * 1024;
 /** A follower that has made no request for this long has caught up, or is down. */
 const IDLE_MS = 60_000;
 /** A snapshot of a smaller database costs no more than the log files do. */
-const LARGE_DATABASE_BYTES = 256 * 1024 * 1024;
+const LARGE_DATABASE_BYTES = threshold(256 * 1024 * 1024);
 
 interface Follower {
   readonly reader: CommittedReader;

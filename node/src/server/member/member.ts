@@ -28,6 +28,7 @@ import type { BackendSnapshot } from '../../storage/index.ts';
 import { WatchHub } from '../../watch/index.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import type { Message } from '../../wire/gen/raft.ts';
+import { declarationsIn, predatesDeclaration } from '../data-dir/declaration.ts';
 import { MemoryGuard } from '../memory/guard.ts';
 import type { Progress } from '../progress/progress.ts';
 import { StoppedPeers } from '../states/stopped-peers.ts';
@@ -223,6 +224,18 @@ export class Member implements MemberApi {
   peerDown(id: MemberId): void {
     if (!this.stopping) this.replica.peerDown(id);
     this.loop.driver.wake();
+  }
+
+  get declarations(): string[] {
+    return declarationsIn(this.state.backend.bucket('meta'));
+  }
+
+  /** See declaration.ts. */
+  isFormerMember(id: MemberId, declarations: readonly string[] | undefined): boolean {
+    const { membership, replica } = this;
+    // A removed member gets a response of its own, which stops it.
+    if (membership.get(id) !== undefined || membership.isRemoved(id)) return false;
+    return predatesDeclaration(this.declarations, declarations, replica.isOnlyVoter);
   }
 
   /** Called when a peer connects with this cluster's ID. */

@@ -1,6 +1,7 @@
 // Raft snapshots: taking them, sending them to lagging members, and installing those received from
 // the leader.
 import { formatId, present, type Logger, type MemberId, type World } from '../../base/index.ts';
+import { threshold } from '../../platform/thresholds.ts';
 import { v2StoreIn, positionIn } from '../../apply/index.ts';
 import type { OutgoingSnapshot } from '../../peer/index.ts';
 import type { Log } from '../../raft/index.ts';
@@ -24,9 +25,9 @@ import type { StateMachine } from './state-machine.ts';
 const COMPACTION_SLACK = 100;
 const COMPACTION_SLACK_RATIO = 1 / 10;
 /** Above this size the in-memory log is cut in half. */
-const MAX_LOG_BYTES = 64 * 1024 * 1024;
+const MAX_LOG_BYTES = threshold(64 * 1024 * 1024);
 /** The limit for a single member, whose entries no peer needs. */
-const MAX_LOG_BYTES_SINGLE_MEMBER = 8 * 1024 * 1024;
+const MAX_LOG_BYTES_SINGLE_MEMBER = threshold(8 * 1024 * 1024);
 /**
  * Entries stay in memory until they are applied, which takes long during the installation of a
  * snapshot and the catch-up after it. Appends are dropped above this size.
@@ -37,7 +38,7 @@ const maxUnappliedLogBytes = (memoryBytes = Infinity): number =>
  * A start reads the log after the last snapshot into memory, so large entries trigger a snapshot
  * before `--snapshot-count` does.
  */
-const SNAPSHOT_BYTES = 128 * 1024 * 1024;
+const SNAPSHOT_BYTES = threshold(128 * 1024 * 1024);
 /** Chunks are large because each one waits twice for a busy leader's event loop. */
 const CHUNK_BYTES = 1024 * 1024;
 

@@ -12,6 +12,7 @@ import {
   type Logger,
   type World,
 } from '../../base/index.ts';
+import { threshold } from '../../platform/thresholds.ts';
 import {
   Alarms,
   Applier,
@@ -40,6 +41,9 @@ import { prepareDatabase } from './new-database.ts';
 import type { MemberObservers } from './observers.ts';
 import type { StateEvents } from './state-events.ts';
 import { StorageVersion } from './storage-version.ts';
+
+/** Compactions of a larger database do not compute its hash, unless a feature gate asks for it. */
+const HASHED_UP_TO_BYTES = threshold(64 * 1024 * 1024);
 
 export interface StateOptions {
   readonly config: ServerConfig;
@@ -96,7 +100,9 @@ export class StateMachine {
       logger,
       compactionBatchLimit: config.compactionBatchLimit,
       compactionSleepIntervalMs: config.compactionSleepIntervalMs,
-      compactionHashesUpToBytes: config.featureGates.compactHashCheck ? Infinity : undefined,
+      compactionHashesUpToBytes: config.featureGates.compactHashCheck
+        ? Infinity
+        : HASHED_UP_TO_BYTES,
       leaseTable,
     });
     return new StateMachine(backend, store, leaseTable, options);

@@ -1,8 +1,10 @@
 // A promoted standby records its promotion in the database, so that its archiver can announce it.
-import { utf8FromText, type PromotionMark } from '../../base/index.ts';
-import type { Bucket } from '../../storage/index.ts';
+import { EMPTY_BYTES, textFromUtf8, utf8FromText, type PromotionMark } from '../../base/index.ts';
+import type { Backend, Bucket } from '../../storage/index.ts';
 
 const KEY = utf8FromText('binnaclePromotion');
+/** The ID of the promotion whose revision marker is known to be in the index checkpoint. */
+const INDEXED_KEY = utf8FromText('binnaclePromotionIndexed');
 
 /** The last promotion of this data. */
 export function promotionIn(meta: Bucket): PromotionMark | undefined {
@@ -24,4 +26,18 @@ export function setPromotion(meta: Bucket, promotion: PromotionMark): void {
     formerMembers,
   };
   meta.put(KEY, utf8FromText(JSON.stringify(mark)));
+  meta.put(INDEXED_KEY, utf8FromText(id));
+}
+
+/**
+ * A promotion by version 0.10 left its revision marker out of the index checkpoint, so the member's
+ * hashes differed from those of its backups. Call before the index is loaded.
+ */
+export async function discardCheckpointWithoutMarker(backend: Backend): Promise<void> {
+  const meta = backend.bucket('meta');
+  const id = promotionIn(meta)?.id;
+  if (id === undefined || textFromUtf8(meta.get(INDEXED_KEY) ?? EMPTY_BYTES) === id) return;
+  if (backend.checkpoint?.sizeBytes)
+    await backend.checkpoint.discard(new Error('it may lack the revision marker of a promotion'));
+  meta.put(INDEXED_KEY, utf8FromText(id));
 }

@@ -10,9 +10,10 @@ import {
   type ApplierDeps,
   ConsistentIndex,
 } from '../../apply/index.ts';
+import { threshold } from '../../platform/thresholds.ts';
 import { AuthStore, SimpleTokens } from '../../auth/index.ts';
 import { assert, type Clock, type Logger, type World } from '../../base/index.ts';
-import { LeaseTable, leaseStoreOf } from '../../lease/index.ts';
+import { LeaseTable, leaseStoreOf, retireLeases } from '../../lease/index.ts';
 import { Backend, CheckpointTotals, MvccStore } from '../../storage/index.ts';
 import { EntryType, type Entry } from '../../wire/gen/raft.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
@@ -28,7 +29,7 @@ const MIN_TTL_SECONDS = 1;
 /**
  * Each compaction pass reads the whole database, so it waits until the data has grown by this much.
  */
-const GROWTH_BEFORE_COMPACTION = { share: 0.1, minBytes: 32 * 1024 * 1024 };
+const GROWTH_BEFORE_COMPACTION = { share: 0.1, minBytes: threshold(32 * 1024 * 1024) };
 
 export interface ReplayLimit {
   readonly revision?: number | undefined;
@@ -207,6 +208,12 @@ export class Replay {
       if (canShrink(backend.sizeBytes, backend.sizeInUseBytes)) await backend.defragment();
     }
     this.reclaimedIndex = index;
+  }
+
+  /** For data that may lack acknowledged writes. No entry may be applied afterwards. */
+  breakWithPast(revision: number): void {
+    this.store.raiseRevision(revision);
+    retireLeases(this.backend);
   }
 
   private async compact(): Promise<void> {

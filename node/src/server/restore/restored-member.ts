@@ -1,12 +1,19 @@
 // Turns a restored database file into a member of a new cluster.
-import { EMPTY_BYTES, assert, utf8FromText, type Logger, type World } from '../../base/index.ts';
+import { EMPTY_BYTES, type Logger, type World } from '../../base/index.ts';
 import {
   Membership,
   clearStepDown,
   type ClusterMember,
   ConsistentIndex,
 } from '../../apply/index.ts';
-import { Backend, SnapshotFiles, Wal, revisionBytes, type Bucket } from '../../storage/index.ts';
+import {
+  Backend,
+  SnapshotFiles,
+  Wal,
+  newestRevisionIn,
+  writeMarker,
+  type Bucket,
+} from '../../storage/index.ts';
 import { encode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { ConfState, HardState, Snapshot, type Entry } from '../../wire/gen/raft.ts';
@@ -23,8 +30,6 @@ export interface RestoreWorld {
 export type PlannedCluster = ReturnType<typeof plannedCluster>;
 
 const TERM = 1;
-const SCHEDULED_COMPACTION_KEY = utf8FromText('scheduledCompactRev');
-const REVISION_BYTES = 8;
 
 /**
  * Replaces the members in `paths.database` with those of `cluster`, and writes the initial WAL.
@@ -39,9 +44,9 @@ export async function writeRestoredMember(
   bumpRevision: number,
 ): Promise<number> {
   const backend = await Backend.open(tools.world, paths.database, { logger: tools.logger });
-  const revision = newestRevision(backend.bucket('key')) + bumpRevision;
+  const revision = newestRevisionIn(backend) + bumpRevision;
   replaceMembers(tools, { backend, position: new ConsistentIndex() }, cluster);
-  if (bumpRevision > 0) markCompacted(backend, revision);
+  if (bumpRevision > 0) writeMarker(backend, revision);
   await writeInitialLog(tools, backend, paths, cluster).finally(() => backend.close());
   return revision;
 }
@@ -94,44 +99,6 @@ function keysOf(bucket: Bucket): Uint8Array[] {
 
 function clear(bucket: Bucket): void {
   for (const key of keysOf(bucket)) bucket.delete(key);
-}
-
-/**
- * Clients that saw revisions after the snapshot must not see the same revisions with different
- * contents.
- */
-export function markCompacted(backend: Backend, revision: number): void {
-  assert(Number.isSafeInteger(revision), 'a revision is an integer');
-  const bumped = revisionBytes(revision, 0);
-  // etcd's marker: a revision entry that belongs to no key.
-  backend.bucket('key').put(bumped, EMPTY_BYTES);
-  backend.bucket('meta').put(SCHEDULED_COMPACTION_KEY, bumped);
-}
-
-/**
- * Returns the latest revision in the `key` bucket, or 0 if it is empty. Buckets iterate only
- * forwards, so this bisects: a few dozen tree lookups instead of a full scan, which would stall a
- * member that is still serving.
- */
-function newestRevision(keys: Bucket): number {
-  const firstFrom = (revision: number): number | undefined => {
-    let found: number | undefined;
-    const from = revisionBytes(revision, 0).subarray(0, REVISION_BYTES);
-    keys.forEach(from, undefined, (key) => {
-      found = Number(new DataView(key.buffer, key.byteOffset, REVISION_BYTES).getBigUint64(0));
-      return false;
-    });
-    return found;
-  };
-  let newest = firstFrom(0) ?? 0;
-  let beyond = Number.MAX_SAFE_INTEGER;
-  while (beyond - newest > 1) {
-    const middle = newest + Math.floor((beyond - newest) / 2);
-    const found = firstFrom(middle);
-    if (found === undefined) beyond = middle;
-    else newest = found;
-  }
-  return newest;
 }
 
 /** Call after `replaceMembers`. */

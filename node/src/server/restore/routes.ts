@@ -12,6 +12,8 @@ import {
   type EndpointRequest,
   type EndpointResponse,
 } from '../../peer/index.ts';
+import { Accounts } from '../../wire/gen/archive.ts';
+import { encode } from '../../wire/index.ts';
 import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 import { SnapshotError } from './place-snapshot.ts';
 import { readGeneration } from './siblings.ts';
@@ -62,6 +64,11 @@ export function restoreEndpoints(deps: RestoreDeps): Endpoint[] {
   };
   return withFailure(failure, [
     endpoint(PEER_ROUTES.survey, async () => jsonLine(200, await survey(deps))),
+    endpoint(PEER_ROUTES.accounts, (request) => {
+      requireSameCluster(member, request);
+      const encoded = encode(Accounts, member.state.auth.records.accounts);
+      return jsonLine(200, Buffer.from(encoded).toString('base64'));
+    }),
     endpoint(PEER_ROUTES.restore, async (request) =>
       jsonLine(200, await serveRestore({ ...deps, hold }, request, staging)),
     ),
@@ -72,6 +79,7 @@ export function restoreEndpoints(deps: RestoreDeps): Endpoint[] {
 async function survey({ member, boot }: RestoreDeps): Promise<unknown> {
   const { commitIndex, appliedIndex } = member.raft();
   const { membership, store, config } = member;
+  const { auth } = member.state;
   const staged = await stagedRestore(member.world.disk, config.dataDir);
   return {
     memberId: formatId(member.localId),
@@ -84,6 +92,7 @@ async function survey({ member, boot }: RestoreDeps): Promise<unknown> {
     commitIndex,
     appliedIndex,
     revision: store.revision,
+    auth: { revision: auth.revision, isEnabled: auth.isEnabled },
     sizeBytes: member.stored().sizeBytes,
     hasLeader: member.leader !== NO_MEMBER,
     hasLostState: member.replica.diskCheck.loss !== undefined,
@@ -96,6 +105,11 @@ async function survey({ member, boot }: RestoreDeps): Promise<unknown> {
     generation: await readGeneration(member.world.disk, config.dataDir),
     staged: staged?.generation ?? null,
   };
+}
+
+function requireSameCluster({ membership }: Member, request: EndpointRequest): void {
+  if (request.header('x-etcd-cluster-id') !== formatId(membership.clusterId))
+    throw new HttpError(412, 'cluster ID mismatch: this restore is meant for another cluster');
 }
 
 interface Serving extends RestoreDeps {
@@ -115,10 +129,7 @@ async function serveRestore(
   const generation = Number(match.groups['generation']);
   const step = match.groups['step'];
   const { member } = deps;
-  const sender = request.header('x-etcd-cluster-id');
-  if (sender !== formatId(member.membership.clusterId)) {
-    throw new HttpError(412, 'cluster ID mismatch: this restore is meant for another cluster');
-  }
+  requireSameCluster(member, request);
   const successor = member.state.stepDown.current?.successor;
   if (successor !== undefined && request.method !== 'DELETE')
     throw new HttpError(

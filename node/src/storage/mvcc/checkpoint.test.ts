@@ -1,3 +1,4 @@
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { utf8FromText } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
@@ -154,4 +155,32 @@ test('a rewrite gives up instead of holding more than 32 MiB of changes', async 
   });
   await expect(rewriting).rejects.toThrow('too many keys were written');
   expect(await disk.exists(`${CHECKPOINT}.tmp`)).toBe(false);
+});
+
+test('a raised revision is in the index and the checkpoint, as a full scan finds it', async () => {
+  const step = fc.constantFrom('put', 'raise', 'compact', 'restart');
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { maxLength: 8 }), async (steps) => {
+      const disk = await filled();
+      let open = await openStore(disk, SETTINGS);
+      for (const next of [...steps, 'raise']) {
+        const { store } = open;
+        if (next === 'put') await put(open, 3);
+        else if (next === 'raise') store.raiseRevision(store.revision + 1000);
+        else if (next === 'restart')
+          open = await open.close().then(() => openStore(disk, SETTINGS));
+        else if (store.revision > store.compactRevision) await store.compact(store.revision);
+      }
+      await put(open, 2);
+      const { hash } = await open.store.hashKv(0);
+      await open.close();
+
+      const scanned = await openStore(disk.clone());
+      const loaded = await openStore(disk, SETTINGS);
+      expect(loaded.totals.loaded).toBe(1);
+      expect((await scanned.store.hashKv(0)).hash).toBe(hash);
+      expect(await describeStore(loaded)).toEqual(await describeStore(scanned));
+    }),
+    { numRuns: 15 },
+  );
 });

@@ -11,5 +11,6 @@ export type { KeyValueHash } from './hash.ts';
 export { compactionIn } from './state.ts';
 export { keyRange } from './key-range.ts';
 export { isTombstone, mainOf, revisionBytes } from './revision.ts';
+export { newestRevisionIn, writeMarker } from './revision-marker.ts';
 export { revisionsInCheckpoint, type KeyRevision } from './index-records.ts';
 export type { DatabaseCopy } from './compare-copy.ts';

@@ -21,7 +21,7 @@ import {
   writeRevision,
 } from './revision.ts';
 
-const META_SCHEDULED = utf8FromText('scheduledCompactRev');
+export const META_SCHEDULED = utf8FromText('scheduledCompactRev');
 const META_FINISHED = utf8FromText('finishedCompactRev');
 
 /** The revision of the last requested compaction in a `meta` bucket, or 0. */

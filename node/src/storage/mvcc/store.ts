@@ -23,6 +23,7 @@ import type { RangeOptions, RangeResult } from './read.ts';
 import { keyRange } from './key-range.ts';
 import { RangeCursor, type CursorOptions } from './range-cursor.ts';
 import { restoreState } from './restore.ts';
+import { addMarker } from './revision-marker.ts';
 import type { StoreState, StoreTotals } from './state.ts';
 import { StoreTimes } from './store-times.ts';
 import { WriteTxn, type WriteContext } from './write-txn.ts';
@@ -271,6 +272,13 @@ export class MvccStore {
     if (this.options.defersCompaction === true) return Promise.resolve();
     const job = { state, revision, previous, storeHash };
     return this.checkpointer.afterRewrite(() => this.compactor.schedule(job));
+  }
+
+  /** See revision-marker.ts. Only for a store that has no clients. */
+  raiseRevision(revision: number): void {
+    addMarker(this.state, revision);
+    // The compactor logs a failure.
+    this.compact(revision).catch(() => undefined);
   }
 
   /** Whether compacted revisions are still stored. */

@@ -1,6 +1,7 @@
 // Generated from proto/archive.proto by proto/generate.ts. Do not edit.
 import type { Codec, Method } from '../codec.ts';
 import { delimitedSize, stringSize, varintSize } from '../writer.ts';
+import { Role, User } from './auth.ts';
 import { Entry } from './raft.ts';
 import { ResponseHeader } from './rpc.ts';
 
@@ -602,6 +603,80 @@ export const StepDownResponse: Codec<StepDownResponse> = {
     }
     if (r.position !== end) r.fail('field runs past its message');
     return { header: header_ };
+  },
+};
+
+export interface Accounts {
+  isEnabled: boolean;
+  revision: number;
+  users: User[];
+  roles: Role[];
+}
+
+export const Accounts: Codec<Accounts> = {
+  name: 'binnacle.Accounts',
+  create(init) {
+    const m: Accounts = { isEnabled: false, revision: 0, users: [], roles: [] };
+    return init === undefined ? m : Object.assign(m, init);
+  },
+  sizeOf(m) {
+    let n = 0;
+    if (m.isEnabled !== false) n += 1 + 1;
+    if (m.revision !== 0) n += 1 + varintSize(m.revision);
+    for (const v of m.users) n += 1 + delimitedSize(User.sizeOf(v));
+    for (const v of m.roles) n += 1 + delimitedSize(Role.sizeOf(v));
+    return n;
+  },
+  write(m, w) {
+    if (m.isEnabled !== false) {
+      w.varint(8);
+      w.bool(m.isEnabled);
+    }
+    if (m.revision !== 0) {
+      w.varint(16);
+      w.varint(m.revision);
+    }
+    for (const v of m.users) {
+      w.varint(26);
+      w.varint(User.sizeOf(v));
+      User.write(v, w);
+    }
+    for (const v of m.roles) {
+      w.varint(34);
+      w.varint(Role.sizeOf(v));
+      Role.write(v, w);
+    }
+  },
+  read(r, end) {
+    let isEnabled_: boolean = false;
+    let revision_: number = 0;
+    const users_: User[] = [];
+    const roles_: Role[] = [];
+    while (r.position < end) {
+      const tag = r.tag();
+      switch (tag) {
+        case 8:
+          isEnabled_ = r.bool();
+          break;
+        case 16:
+          revision_ = r.uint64();
+          break;
+        case 26: {
+          const last = r.end();
+          users_.push(User.read(r, last));
+          break;
+        }
+        case 34: {
+          const last = r.end();
+          roles_.push(Role.read(r, last));
+          break;
+        }
+        default:
+          r.skip(tag);
+      }
+    }
+    if (r.position !== end) r.fail('field runs past its message');
+    return { isEnabled: isEnabled_, revision: revision_, users: users_, roles: roles_ };
   },
 };
 

@@ -7,12 +7,13 @@ export interface Lease {
   id: bigint;
   ttl: number;
   remainingTtl: number;
+  retired: boolean;
 }
 
 export const Lease: Codec<Lease> = {
   name: 'leasepb.Lease',
   create(init) {
-    const m: Lease = { id: 0n, ttl: 0, remainingTtl: 0 };
+    const m: Lease = { id: 0n, ttl: 0, remainingTtl: 0, retired: false };
     return init === undefined ? m : Object.assign(m, init);
   },
   sizeOf(m) {
@@ -20,6 +21,7 @@ export const Lease: Codec<Lease> = {
     if (m.id !== 0n) n += 1 + bigVarintSize(m.id);
     if (m.ttl !== 0) n += 1 + varintSize(m.ttl);
     if (m.remainingTtl !== 0) n += 1 + varintSize(m.remainingTtl);
+    if (m.retired !== false) n += 2 + 1;
     return n;
   },
   write(m, w) {
@@ -35,11 +37,16 @@ export const Lease: Codec<Lease> = {
       w.varint(24);
       w.varint(m.remainingTtl);
     }
+    if (m.retired !== false) {
+      w.varint(800);
+      w.bool(m.retired);
+    }
   },
   read(r, end) {
     let id_: bigint = 0n;
     let ttl_: number = 0;
     let remainingTtl_: number = 0;
+    let retired_: boolean = false;
     while (r.position < end) {
       const tag = r.tag();
       switch (tag) {
@@ -52,12 +59,15 @@ export const Lease: Codec<Lease> = {
         case 24:
           remainingTtl_ = r.int64Saturated();
           break;
+        case 800:
+          retired_ = r.bool();
+          break;
         default:
           r.skip(tag);
       }
     }
     if (r.position !== end) r.fail('field runs past its message');
-    return { id: id_, ttl: ttl_, remainingTtl: remainingTtl_ };
+    return { id: id_, ttl: ttl_, remainingTtl: remainingTtl_, retired: retired_ };
   },
 };
 

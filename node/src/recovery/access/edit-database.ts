@@ -1,0 +1,15 @@
+// What a restore of the whole cluster changes in the database that it has built. It is done once, so
+// that all members get the same data, whatever version they run.
+import { AuthRecords } from '../../auth/index.ts';
+import { retireLeases } from '../../lease/index.ts';
+import { tool, withBackend } from '../offline/world.ts';
+import type { AuthSummary } from '../point-in-time/restored-state.ts';
+import { restoreAccess, type TargetAccess } from './restored-access.ts';
+
+/** @throws Error if nobody could log in */
+export function editDatabase(database: string, access: TargetAccess): Promise<AuthSummary> {
+  return withBackend(tool(), database, (backend) => {
+    retireLeases(backend);
+    return restoreAccess(new AuthRecords(backend), access);
+  });
+}
