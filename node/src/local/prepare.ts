@@ -15,7 +15,15 @@ import { ensureCertificates } from './pki.ts';
 import { checkPorts } from './ports.ts';
 import { Problem } from '../terminal/problem.ts';
 import { stopProcesses, readRun, removeRun, runningMembers } from './run-file.ts';
-import { newState, readState, replaceLost, writeState, type ClusterState } from './state.ts';
+import {
+  isStandby,
+  newState,
+  readState,
+  replaceLost,
+  requireState,
+  writeState,
+  type ClusterState,
+} from './state.ts';
 
 export interface Prepared {
   readonly config: ClusterConfig;
@@ -46,7 +54,10 @@ export async function prepare(paths: Paths, notices: Notices): Promise<Prepared>
     }
     await stopOrphans(paths, notices);
     const token = `${config.name}-${randomBytes(4).toString('hex')}`;
-    const state = found === undefined || isRestored ? newState(config, token) : found;
+    const state =
+      found === undefined || isRestored
+        ? newState(config, token)
+        : await withCurrentData(paths, config, found, notices);
     checkFlags(paths, configText, state, config);
     await checkPorts(state, state.members);
     for (const directory of [paths.members, paths.logs])
@@ -59,6 +70,18 @@ export async function prepare(paths: Paths, notices: Notices): Promise<Prepared>
     await lock.release();
     throw error;
   }
+}
+
+async function withCurrentData(
+  paths: Paths,
+  config: ClusterConfig,
+  state: ClusterState,
+  notices: Notices,
+): Promise<ClusterState> {
+  if (!state.founded || isStandby(state)) return state;
+  // This module is loaded on demand, because a first start does not need the storage code.
+  const { continueFromOlderData } = await import('./older-data.ts');
+  return (await continueFromOlderData(paths, config, state, notices)) ? requireState(paths) : state;
 }
 
 /** Issues any certificates that are due. */

@@ -1,6 +1,8 @@
 // Keeps the members running and reconciles the cluster with cluster.yaml.
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { waitAtMost } from '../base/index.ts';
+import { realClock } from '../platform/index.ts';
 import { hasStandby, type ClusterConfig } from '../cluster-config/index.ts';
 import { Archiver } from './archiver.ts';
 import { writeAuditPolicy } from './audit-policy.ts';
@@ -15,6 +17,7 @@ import type { Notices } from './notices.ts';
 import { Observer, type MemberView } from './observer.ts';
 import type { Paths } from './paths.ts';
 import { issueCertificates, type Prepared } from './prepare.ts';
+import { ProgressRecorder } from './progress-file.ts';
 import { Renewal } from './renewal.ts';
 import { digestOf } from './rotation-file.ts';
 import { ARCHIVER, RunFileWriter, removeRun, type ConfigStatus } from './run-file.ts';
@@ -24,6 +27,8 @@ import { isStandby, type ClusterState, type MemberState } from './state.ts';
 import { refreshTrust } from './trust-bundle.ts';
 
 const CONFIG_INTERVAL_MS = 300;
+/** A member that hangs must not delay the stop. */
+const LAST_RECORD_MS = 1_000;
 
 export interface SupervisorOptions {
   readonly paths: Paths;
@@ -54,6 +59,7 @@ export class Supervisor implements ScalingHost {
   private role: LocalRole | undefined;
   private roleEnded: Promise<void> | undefined;
   private readonly runFile: RunFileWriter;
+  private readonly progress: ProgressRecorder;
   private readonly renewal = new Renewal(this);
   private readonly maintenance = new Maintenance(this, () => this.restartOne());
 
@@ -66,6 +72,7 @@ export class Supervisor implements ScalingHost {
     this.state = prepared.state;
     this.lock = prepared.lock;
     this.observer = new Observer(paths);
+    this.progress = new ProgressRecorder(paths);
     this.runFile = new RunFileWriter(paths, notices);
     this.archiver = new Archiver(paths, notices, () => this.noteProcesses());
     this.clients = new LocalClients(paths, notices, () => this.observer.forget());
@@ -113,14 +120,16 @@ export class Supervisor implements ScalingHost {
     }
   }
 
-  poll(withRates: boolean): Promise<MemberView[]> {
-    return this.settings.observe(() =>
+  async poll(withRates: boolean): Promise<MemberView[]> {
+    const views = await this.settings.observe(() =>
       this.observer.poll(
         this.state,
         (name) => this.processes.get(name) ?? { isStandby: isStandby(this.state) },
         withRates,
       ),
     );
+    this.progress.record(this.state, views);
+    return views;
   }
 
   /** Stops all members and releases the lock. A second call kills any that are still running. */
@@ -134,6 +143,8 @@ export class Supervisor implements ScalingHost {
     this.clients.stop();
     // First, so that it can upload the last writes.
     await this.archiver.stop();
+    const recorded = this.poll(false).then((views) => this.progress.flush(this.state, views));
+    await waitAtMost(realClock, LAST_RECORD_MS, recorded);
     await Promise.all([this.roleEnded, this.stopMembers()]);
     if (this.hasDirectory) removeRun(this.paths);
     await this.lock.release();

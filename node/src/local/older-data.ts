@@ -1,0 +1,94 @@
+// Before the members start: if older copies of all their data directories were put back, the
+// cluster continues from them as after a recovery, and keeps the users that it last had.
+import * as fs from 'node:fs';
+import { openDestination } from '../backup/destinations/open-destination.ts';
+import { readKeyFile } from '../backup/encryption.ts';
+import { messageOf, waitAtMost } from '../base/index.ts';
+import { keepOnlyMember } from '../cluster-access/local-cluster.ts';
+import type { ClusterConfig } from '../cluster-config/index.ts';
+import { realClock } from '../platform/index.ts';
+import { pathsOf, tool } from '../recovery/offline/world.ts';
+import {
+  furthestOf,
+  isOlderThan,
+  progressAtDestination,
+  type DiskSurvey,
+  type KnownProgress,
+} from '../recovery/quorum/older-data.ts';
+import { planForDisks, recoverDisks, surveyDisks } from '../recovery/quorum/on-disks.ts';
+import { Problem } from '../terminal/problem.ts';
+import { ownLocation } from './backup-location.ts';
+import type { Notices } from './notices.ts';
+import type { Paths } from './paths.ts';
+import { readProgress } from './progress-file.ts';
+import type { ClusterState } from './state.ts';
+
+/** An outage of the destination must not keep the cluster down. */
+const LISTING_TIMEOUT_MS = 5_000;
+
+/**
+ * @returns whether state.json has changed
+ * @throws Problem
+ */
+export async function continueFromOlderData(
+  paths: Paths,
+  config: ClusterConfig,
+  state: ClusterState,
+  notices: Notices,
+): Promise<boolean> {
+  const utility = tool();
+  const dataDirs = state.members
+    .map(({ name }) => paths.dataDir(name))
+    .filter((dataDir) => fs.existsSync(pathsOf(dataDir).walDir));
+  // A disk that cannot be read may be the current one. Its member reports the damage.
+  const disks = await surveyDisks(utility, dataDirs).catch(() => []);
+  if (new Set(disks.map(({ clusterId }) => clusterId)).size !== 1) return false;
+
+  const record = readProgress(paths, state);
+  const records = [
+    record && (await isOlderThan(utility, disks, record)) ? record : undefined,
+    await checkDestination(paths, config, disks, notices),
+  ].filter((one) => one !== undefined);
+  if (records.length === 0) return false;
+
+  const plan = await planForDisks(disks, true);
+  await recoverDisks(utility, plan, furthestOf(records));
+  await keepOnlyMember(plan.survivor.dataDir);
+  notices.warn(
+    `the data is older than what this cluster last had. Continuing from ${plan.survivor.dataDir} as after a restore: the newest users and passwords are kept, the revision is raised, and leases expire`,
+  );
+  return true;
+}
+
+/** The destination also knows if all of .binnacle was put back. */
+async function checkDestination(
+  paths: Paths,
+  config: ClusterConfig,
+  disks: readonly DiskSurvey[],
+  notices: Notices,
+): Promise<KnownProgress | undefined> {
+  const { url, keyFile } = ownLocation(paths, config);
+  if (!url.includes('://') && !fs.existsSync(url)) return undefined;
+  const isOlder = Promise.withResolvers<'older'>();
+  let isKnownOlder = false;
+  const destination = await openDestination(url);
+  try {
+    const key = keyFile === '' ? undefined : await readKeyFile(keyFile);
+    const source = { destination, key, note: (line: string) => notices.info(line) };
+    const progress = progressAtDestination(source, disks, () => isOlder.resolve('older'));
+    const listed = Promise.race([isOlder.promise, progress.then(() => 'current' as const)]);
+    const outcome = await waitAtMost(realClock, LISTING_TIMEOUT_MS, listed);
+    if (outcome === undefined) throw new Error('it did not respond in time');
+    isKnownOlder = outcome === 'older';
+    return await progress;
+  } catch (error) {
+    if (isKnownOlder)
+      throw new Problem(
+        `The data is older than its backups, and the newest users cannot be read from ${destination.label}: ${messageOf(error)}. Try again when it is available.`,
+      );
+    notices.warn(`cannot compare the data with ${destination.label}: ${messageOf(error)}`);
+    return undefined;
+  } finally {
+    destination.close();
+  }
+}
