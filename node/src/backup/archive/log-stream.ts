@@ -66,9 +66,15 @@ export class LogStream {
     }
   }
 
-  private async uploadPending(): Promise<void> {
+  /** The pending entries up to the last timestamp entry. Only these can be uploaded. */
+  private get stamped(): Entry[] {
     const end = this.pending.findLastIndex((entry) => pointOf(entry) !== undefined);
-    const entries = this.pending.slice(0, end + 1);
+    return this.pending.slice(0, end + 1);
+  }
+
+  private async uploadPending(): Promise<void> {
+    const entries = this.stamped;
+    const end = entries.length - 1;
     const isWorth = this.isWorthUploading(entries);
     if (end > 0 && (isWorth || this.acknowledgesLateUpload(entries))) {
       await this.upload(entries);
@@ -90,9 +96,10 @@ export class LogStream {
   private async fill(): Promise<Progress> {
     let bytes = bytesOf(this.pending);
     for (;;) {
-      const hasEnd = this.pending.some((entry, i) => i > 0 && pointOf(entry) !== undefined);
-      if (bytes >= SEGMENT_BYTES && hasEnd && this.isWorthUploading(this.pending)) return 'behind';
-      if (bytes >= MAX_PENDING_BYTES && !hasEnd) return 'unstamped';
+      const { stamped } = this;
+      const hasSegment = stamped.length > 1 && this.isWorthUploading(stamped);
+      if (bytes >= SEGMENT_BYTES && hasSegment) return 'behind';
+      if (bytes >= MAX_PENDING_BYTES && !hasSegment) return 'unstamped';
       const last = this.pending.at(-1);
       const page = await this.context.source.read(last ?? this.tail);
       if (typeof page === 'string') return 'broken';
