@@ -12,7 +12,8 @@ import { RefusedError } from '../peer-port.ts';
 import type { Restore } from '../request.ts';
 
 /**
- * Those of the member that is furthest ahead. Undefined if no member can report them.
+ * Those of the members that are furthest ahead. If one of them is damaged, the majority decides.
+ * Undefined if no member can report them.
  * @throws BackupError Member
  */
 export async function currentAccounts(
@@ -21,12 +22,16 @@ export async function currentAccounts(
   const reported = await Promise.all(
     participants.map(({ port, survey }) =>
       port.accounts(survey.clusterId).catch((error: unknown) => {
-        if (error instanceof RefusedError && error.status === 404) return [];
+        // It runs an earlier release, or its database is damaged.
+        if (error instanceof RefusedError) return [];
         throw error;
       }),
     ),
   );
-  return reported.flat().toSorted(compareAccounts).at(-1);
+  const all = reported.flat();
+  const votesFor = (one: Accounts): number =>
+    all.filter((other) => isDeepStrictEqual(one, other)).length;
+  return all.toSorted((a, b) => compareAccounts(a, b) || votesFor(a) - votesFor(b)).at(-1);
 }
 
 /** @throws Error if the restore would undo a change of access that was made after its plan */
@@ -49,7 +54,7 @@ export async function requireNoAuth(access: ClusterAccess): Promise<void> {
   const origin = await originOf(client, mostCurrent(await surveyMembers(client)));
   if (origin?.isAuthEnabled === false) return;
   throw new Error(
-    'nothing was restored: the members run an earlier release, and cannot report the users that a restore must keep. Upgrade at least one member first, or add --restore-auth to restore the users of that point',
+    'nothing was restored: no member can report the users that a restore must keep, because they run an earlier release or are damaged. Upgrade a member first, or add --restore-auth to restore the users of that point',
   );
 }
 

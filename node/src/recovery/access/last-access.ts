@@ -29,6 +29,8 @@ interface State {
   readonly select: () => Promise<RestorePoint>;
 }
 
+const UNREADABLE = ['Damaged', 'NotFound', 'Key'];
+
 type Selected = Pick<Restore, 'source' | 'catalog' | 'point'>;
 
 const compare = ({ order: a }: Pick<State, 'order'>, { order: b }: Pick<State, 'order'>): number =>
@@ -74,8 +76,7 @@ async function firstReadable(
         warnings,
       };
     } catch (error) {
-      if (!isBackupError(error) || error.code === 'Destination' || error.code === 'Interrupted')
-        throw error;
+      if (!isBackupError(error) || !UNREADABLE.includes(error.code)) throw error;
       const problem = `cannot read the users of ${state.label}: ${error.message}`;
       if (error.code === 'Key' && isRequired && state.backup?.isAuthEnabled === true)
         throw new BackupError(
