@@ -36,6 +36,8 @@ export interface ImportOptions extends FileOptions {
    * permissions.
    */
   readonly isReadOnly?: boolean;
+  /** Is given the values that the next transaction replaces, except those that the import wrote. */
+  readonly beforeReplacing?: ((values: readonly KeyValue[]) => Promise<void>) | undefined;
 }
 
 interface Change {
@@ -136,6 +138,10 @@ class Import {
 
   /** Existing keys keep their leases. */
   async #write(changes: readonly Change[]): Promise<void> {
+    const replaced = changes
+      .flatMap(({ before }) => before ?? [])
+      .filter(({ modRevision }) => !this.#ownRevisions.has(modRevision));
+    if (replaced.length > 0) await this.#options.beforeReplacing?.(replaced);
     const unchanged = changes.map(({ item, before }) =>
       compare.modRevision(item.key, '=', before?.modRevision ?? 0),
     );

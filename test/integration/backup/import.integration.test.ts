@@ -49,7 +49,7 @@ const stored = async () =>
 const valueOf = async (key: string) => (await client.get(key))?.text();
 
 const backup = (args: readonly string[], options?: RunOptions) =>
-  run(BINARY, ['backup', ...args, ...connection], options);
+  run(BINARY, ['backup', ...args, ...connection], { cwd: cluster.directory, ...options });
 const importText = (input: string, ...flags: string[]) =>
   backup(['import', '-', ...flags], { input });
 
@@ -148,8 +148,15 @@ test('a key with another value needs --on-conflict', async () => {
   expect(kept.stdout).toContain('Imported 300 keys: 300 new, 0 replaced, 1 unchanged');
   expect(await valueOf('k/300')).toBe('mine');
 
-  await importText(numbered(301), YES, '--on-conflict=overwrite');
+  const overwrite = [YES, '--on-conflict=overwrite'];
+  const unsaved = await importText(numbered(301), ...overwrite, '--replaced-file=absent/file');
+  expect(unsaved).toMatchObject({ code: 1, stderr: expect.stringContaining('cannot be saved') });
+  expect(await valueOf('k/300')).toBe('mine');
+
+  const { stderr } = await importText(numbered(301), ...overwrite);
   expect(await valueOf('k/300')).toBe('v');
+  await backup(['import', /saved in (\S+);/.exec(stderr)![1]!, ...overwrite]);
+  expect(await valueOf('k/300')).toBe('mine');
 });
 
 test('a key whose lease has expired is imported only on request', async () => {
@@ -162,14 +169,11 @@ test('a key whose lease has expired is imported only on request', async () => {
 
 /** Starts an import that is long enough to act on, and returns once it has written a key. */
 async function startImport(file: string) {
-  const child = spawn(BINARY, [
-    'backup',
-    'import',
-    file,
-    YES,
-    '--on-conflict=overwrite',
-    ...connection,
-  ]);
+  const child = spawn(
+    BINARY,
+    ['backup', 'import', file, YES, '--on-conflict=overwrite', ...connection],
+    { cwd: cluster.directory },
+  );
   onTestFinished(() => void child.kill('SIGKILL'));
   const outcome = Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)]).then(
     ([[code], stdout, stderr]) => ({ code: code as number, stdout, stderr }),

@@ -63,12 +63,13 @@ export const recovery = (isArchiving: boolean): Scenario => ({
     await undoMistakes(story);
     await restoreElsewhere(story);
 
+    // It has no key, so it may not write once the backups are encrypted.
+    await archiver?.stop('SIGTERM');
+    if (archiver !== undefined) assert.match(archiver.log, /archived up to/);
     assert.match(await reader.follow('encrypt-backups'), /^verified \S+ in/m);
     const keys = (await reader.follow('rotate-the-key')).match(/ needed\b.*$/gm);
     assert.deepEqual(keys, [' needed', ' needed: encrypts new data']);
 
-    await archiver?.stop('SIGTERM');
-    if (archiver !== undefined) assert.match(archiver.log, /archived up to/);
     await reader.follow('stop-archiving');
     assert.deepEqual(await withClient(cluster, async (client) => [await client.archive.status()]), [
       undefined,

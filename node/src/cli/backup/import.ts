@@ -18,6 +18,7 @@ import { accessOf, kitFile } from './cluster.ts';
 import { SECONDARY } from './flags.ts';
 import { openSource, type ImportSource } from './import-source.ts';
 import { CONFLICT_CHOICE, Tally, planText, resultText, type Policy } from './import-text.ts';
+import { ReplacedValues } from './replaced-values.ts';
 
 const CONFLICT_POLICIES = ['keep', 'overwrite'] as const;
 const LEASE_POLICIES = ['skip', 'detach'] as const;
@@ -41,6 +42,12 @@ export const IMPORT_FLAGS: readonly FlagSpec[] = [
     ),
     choices: LEASE_POLICIES,
   },
+  textFlag(
+    'replaced-file',
+    '',
+    'New file in which the replaced values are saved first. Defaults to replaced-TIME.ndjson in the current directory.',
+  ),
+  boolFlag('no-safety-backup', 'Do not save the values that are replaced.'),
   boolFlag(
     'allow-empty-values',
     'Accept output of etcdctl in which no key has a value. It looks the same as that of --keys-only.',
@@ -81,7 +88,11 @@ export async function runImportCommand(
     return note('Nothing was changed.');
   }
 
-  const result = await write(client, source, options, plan);
+  const saves = plan.totals.replaced > 0 && !flags.bool('no-safety-backup');
+  await using saved = saves ? await ReplacedValues.create(flags.text('replaced-file')) : undefined;
+  if (saved) note(`the replaced values are saved in ${saved.path}; import it to bring them back`);
+  const beforeReplacing = saved?.save.bind(saved);
+  const result = await write(client, source, { ...options, beforeReplacing }, plan);
   print(resultText(result, policy), result);
   const hasLateExpiry = !options.keepsExpired && result.totals.expired > plan.totals.expired;
   if (result.totals.changed > 0 || hasLateExpiry) process.exitCode = 1;
