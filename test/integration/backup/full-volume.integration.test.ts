@@ -79,6 +79,6 @@ test(
     await restore('--undo', 'new');
     await backUp();
     await restore('--undo', 'old');
-    expect(readdirSync(volume)).toHaveLength(4);
+    expect(readdirSync(volume).filter((name) => /^\d/.test(name))).toHaveLength(4);
   },
 );

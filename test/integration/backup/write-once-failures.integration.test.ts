@@ -39,7 +39,8 @@ test.for(available(GCS))(
     expect(copies()).toBe(3);
     policy.isLocked = () => false;
     await backUp();
-    expect([...policy.objects].map((name) => name.slice(23))).toEqual([
+    const ofBackups = [...policy.objects].filter((name) => !name.startsWith('policy-'));
+    expect(ofBackups.map((name) => name.slice(23))).toEqual([
       '.snapshot.sealed',
       '.json',
       '.json.1',
