@@ -61,10 +61,11 @@ export function diskProblemIn(metrics: string): DiskProblem | undefined {
   );
 }
 
-/** Whether the member does not advance, or its disk has stalled. */
+/** Whether the member delivers no snapshot: it does not advance, its disk has stalled, or its data differs. */
 export const isStalledIn = (metrics: string): boolean =>
   samplesIn(metrics, 'binnacle_server_advancing')[0]?.value === 0 ||
-  diskProblemIn(metrics) === 'stalled';
+  diskProblemIn(metrics) === 'stalled' ||
+  dataCheckIn(metrics).hasNoMajority;
 
 export interface DataCheckState {
   readonly isDamaged: boolean;

@@ -1,8 +1,9 @@
 // Pages without a checksum: members that differ raise an alert, and only an operator overwrites
 // one.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import { withoutChecksums } from '../../../node/src/storage/backend/testing/raw-file.ts';
 import { keptDatabases, replaceText } from '../../support/damage.ts';
 import type { TestMember } from '../../support/member.ts';
@@ -49,6 +50,8 @@ async function expectNoService(member: TestMember): Promise<void> {
   for (const [path, body] of Object.entries(calls))
     expect(await (await post(member, path, body)).text(), path).toContain('does not serve clients');
   await expect(it.backupFrom(member)).rejects.toThrow('does not provide a snapshot');
+  const pinned = { endpoint: member.clientUrl, serializable: true, prefix: true };
+  expect(await it.client.count('', pinned)).toBeGreaterThan(20);
   const statusOf = async (path: string) => (await fetch(member.clientUrl + path)).status;
   expect(await Promise.all(['/readyz', '/health', '/livez'].map(statusOf))).toEqual([
     503, 503, 200,
@@ -87,6 +90,36 @@ test('an outvoted member serves nobody until it is rebuilt', TIMEOUT, async () =
   for (const member of [other, wrong]) member.start();
   await it.untilRebuilt(wrong);
 });
+
+if (isFullRun)
+  test(
+    'a cluster with an outvoted member is backed up and restored in place',
+    TIMEOUT,
+    async () => {
+      const members = await beginStopped();
+      const [wrong] = members;
+      replaceText(wrong.dataDir, GOOD, BAD);
+      for (const member of members) member.start();
+      await expect.poll(() => logOf(wrong), WAIT).toContain('serves no clients');
+      const flags = [`--endpoints=${members.map(({ clientUrl }) => clientUrl).join()}`];
+      const backups = `${wrong.dataDir}-backups`;
+      for (const command of [
+        ['backup', 'run', backups],
+        ['restore', '--from', backups, '--in-place', '--yes=binnacle'],
+      ]) {
+        const { code, stdout, stderr } = await runBinnacle(
+          [...command, ...flags],
+          {},
+          WAIT_MS,
+          undefined,
+          dirname(backups),
+        );
+        expect(code, stdout + stderr).toBe(0);
+      }
+      await it.cluster.untilHealthy();
+      expect(await it.valueAt(wrong)).toBe(GOOD);
+    },
+  );
 
 test(
   'a good copy survives a wrong majority, and the operator rebuilds from it',

@@ -110,7 +110,7 @@ export class Failover {
     outvoted: Outvoted,
   ): Promise<undefined> {
     try {
-      checkOutvoted(call, outvoted, this.member.config.name);
+      checkOutvoted(call, request, outvoted, this.member.config.name);
       return undefined;
     } catch (error) {
       // Known clients repeat a write on another member only after the usual rejection.

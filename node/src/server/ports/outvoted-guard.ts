@@ -1,6 +1,7 @@
 // Decides which calls a member still serves while a majority contradicts its data. Operators keep
 // what they need to inspect and repair the cluster.
 import { GrpcStatus, StatusError, type CallContext } from '../../base/index.ts';
+import { KVService, type RangeRequest } from '../../wire/gen/rpc.ts';
 import { UNCONFIRMED_HEADER } from '../../wire/member-states.ts';
 import type { Outvoted } from '../progress/progress.ts';
 
@@ -13,9 +14,23 @@ const READS = /^\/etcdserverpb\.KV\/Range(Stream)?$/;
 const readsUnconfirmed = (call: CallContext): boolean =>
   READS.test(call.path) && call.header(UNCONFIRMED_HEADER) !== undefined;
 
+/** Backups and restores count all keys of each member. /metrics shows that number too. */
+function countsAllKeys({ path }: CallContext, request: unknown): boolean {
+  if (path !== KVService.range.path) return false;
+  const { key, rangeEnd, countOnly, serializable } = request as RangeRequest; // by its path
+  const isOpen = (bound: Uint8Array): boolean => bound.length === 1 && bound[0] === 0;
+  return countOnly && serializable && isOpen(key) && isOpen(rangeEnd);
+}
+
 /** @throws StatusError unless an outvoted member serves the call */
-export function checkOutvoted(call: CallContext, outvoted: Outvoted, name: string): void {
-  if (FOR_OPERATORS.test(call.path) || readsUnconfirmed(call)) return;
+export function checkOutvoted(
+  call: CallContext,
+  request: unknown,
+  outvoted: Outvoted,
+  name: string,
+): void {
+  if (FOR_OPERATORS.test(call.path) || readsUnconfirmed(call) || countsAllKeys(call, request))
+    return;
   // Its token would be valid on every member.
   if (LOGIN.test(call.path) && outvoted !== 'passwords') return;
   throw new StatusError(
