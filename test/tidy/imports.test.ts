@@ -99,6 +99,7 @@ const MODULES: Record<string, readonly string[]> = {
     'pki',
     'kubernetes',
     'client',
+    'cluster-access',
     'server',
     'backup',
     'recovery',
