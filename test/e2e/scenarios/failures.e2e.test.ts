@@ -77,6 +77,7 @@ scenario('drain, kill and lose members', { all: ['helm'], disruptsNodes: true },
       await db.follow('disaster-recovery#recover-from-quorum-loss'),
       /Recovery requested/,
     );
+    db.expectRecovered();
   });
 });
 

@@ -91,7 +91,7 @@ export class Bystander implements Disposable {
       revision >= this.#compactedRevision && this.#events.get(key) !== revision;
     await until('the events', () => assert.deepEqual(writes.filter(isUnseen), []), PROGRESS_MS);
     assert.deepEqual(this.#misordered, []);
-    assert.equal(this.#wasCompacted, wasRestored, 'a restore, and nothing else, must end a watch');
+    assert.equal(this.#wasCompacted, wasRestored, 'only a restore or a recovery must end a watch');
     this.#wasCompacted = false;
   }
 

@@ -51,6 +51,7 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
   #version: Version | undefined;
   #clusterId: bigint | undefined;
   #wasRestored = false;
+  #wasRecovered = false;
   #isInstalled = false;
 
   constructor(namespace: Namespace, installer: Tool) {
@@ -137,12 +138,13 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
     await this.members.assertConsistent(this.config.members ?? 3);
     const seen = await Promise.all([...this.bystanders].map((each) => this.#check(each, effects)));
     this.#clusterId = clusterId;
-    this.#wasRestored = false;
+    this.#wasRestored = this.#wasRecovered = false;
     print(`  ok   ${this.namespace.namespace}: ${title}: ${seen[0]} (${Date.now() - beganMs} ms)`);
   }
 
   async #check(bystander: Bystander, { disruption = 'none' }: Effects): Promise<string> {
-    await this.members.call((client) => bystander.verify(client, this.#wasRestored));
+    const wentBack = this.#wasRestored || this.#wasRecovered;
+    await this.members.call((client) => bystander.verify(client, wentBack));
     const failures = bystander.failures.splice(0);
     const pauseMs = Math.round(bystander.longestPauseMs);
     bystander.longestPauseMs = 0;
@@ -155,6 +157,11 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
   expectRestored(range: RolledBack): void {
     this.#wasRestored = true;
     for (const { ledger } of this.bystanders) ledger.rollBack(range);
+  }
+
+  /** Call in the step that recovers from a lost quorum. It must end the watches, but keep the ID. */
+  expectRecovered(): void {
+    this.#wasRecovered = true;
   }
 
   /** The revisions of all acknowledged writes. */
