@@ -31,7 +31,7 @@ export interface TimeToLiveResult {
 }
 
 const LOST = {
-  gone: 'it has expired or was revoked',
+  gone: 'it has expired or was revoked, or the cluster was restored',
   late: 'no renewal was confirmed for its whole TTL',
   denied: 'permission denied: for its whole TTL, the user could not write one of its keys',
   restored: 'the cluster was restored from a backup',
@@ -78,6 +78,8 @@ export class Lease extends EventEmitter<LeaseEvents> implements AsyncDisposable 
       askedMs: undefined,
       onRenewed: (by) => this.#renewed(by),
       onLost: (reason) => {
+        // After a restore, the keys of a lease that cannot be renewed would block others for a TTL.
+        if (reason === 'gone' && this.#endsAtRestore) client.revoke(id).catch(() => undefined);
         if (typeof reason === 'string')
           return this.#lose(LOST[reason === 'late' && this.#isDenied ? 'denied' : reason]);
         if (!isEtcdError(reason, 'PermissionDenied')) return this.#lose(reason.message);

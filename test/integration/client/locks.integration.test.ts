@@ -172,7 +172,7 @@ describe.each([
   });
 });
 
-test('an in-place restore ends a session and deletes its keys, but keeps a plain lease', async () => {
+test('an in-place restore ends every lease, and a session deletes its keys at once', async () => {
   const cluster = await startCluster();
   onTestFinished(() => cluster.stop());
   using client = new Client({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
@@ -188,9 +188,9 @@ test('an in-place restore ends a session and deletes its keys, but keeps a plain
   await lock.release();
   await binnacle('restore', '--from', backups, '--in-place', '--yes=binnacle');
 
-  await Promise.all([once(lease, 'renewed'), expect.poll(() => session.signal.aborted).toBe(true)]);
+  await expect.poll(() => session.signal.aborted && lease.signal.aborted).toBe(true);
   expect(session.signal.reason).toBeInstanceOf(LeaseLostError);
   expect(session.signal.reason.message).toContain('restored');
-  expect(lease.signal.aborted).toBe(false);
+  await expect.poll(() => client.leases.list(), { timeout: 10_000 }).toEqual([lease.id]);
   await client.withLock('job', ({ revision }) => expect(revision).toBeGreaterThan(1e9));
 });
