@@ -42,7 +42,8 @@ test('protect allows updates, and a destroy without a preview leaves the cluster
   const { destroy, manifests } = await updated({ protect: true });
   const before = manifests();
   await expect(destroy()).rejects.toThrow(/protect/);
-  const isLasting = (name: string) => !/v1-job-|-rollout-|service-shop-binnacle-\d/.test(name);
+  const isLasting = (name: string) =>
+    !/v1-job-|-rollout-|-bootstrap|service-shop-binnacle-\d/.test(name);
   expect(Object.keys(manifests()).filter(isLasting)).toEqual(Object.keys(before).filter(isLasting));
 });
 

@@ -100,7 +100,7 @@ test('without the right confirmation nothing happens', async () => {
   const plan = await binnacle('restore', '--from', destination, '--plan');
   expect(plan).toMatchObject({
     code: 0,
-    stdout: expect.stringContaining('nothing: there have been no'),
+    stdout: expect.stringContaining('nothing: no key has changed'),
   });
   expect((await client.get('key-0'))!.modRevision).toBe(before!.modRevision);
   expect(readdirSync(destination)).toHaveLength(2);
@@ -204,8 +204,8 @@ test('a backup is restored as a new cluster', async () => {
   const initial = 'a=http://127.0.0.1:1,b=http://127.0.0.1:2';
   const args = ['--data-dir', dataDir, '--initial-cluster', initial];
   const outcome = await binnacle('restore', '--from', destination, ...args);
-  // The earlier restores of this backup have used the revisions after the first bump.
-  expect(outcome.stdout).toContain(`${KEYS + 1} keys, revision ${saved + 2 * BILLION}`);
+  // Two earlier restores have raised the revision, the second without a safety backup.
+  expect(outcome.stdout).toContain(`${KEYS + 1} keys, revision ${saved + 3 * BILLION}`);
   for (const name of ['a', 'b']) {
     expect(existsSync(join(dataDir, name, 'member', 'snap', 'db'))).toBe(true);
   }

@@ -143,9 +143,11 @@ describe.skipIf(versitygw === undefined)('point-in-time recovery', { timeout: TI
     expect(events).toEqual(['app/leased', 'app/config']);
   });
 
-  test('the whole cluster returns to a time, with its leases and users', async () => {
+  test('the whole cluster returns to a time, with its leases and, on request, its users', async () => {
     await client.leases.revoke(lease);
-    const output = await succeeded(restore('--time', before, '--in-place', '--yes=binnacle'));
+    const output = await succeeded(
+      restore('--time', before, '--in-place', '--restore-auth', '--yes=binnacle'),
+    );
     expect(output).toContain('bob, root; recreated: bob');
     client.close();
     client = new Client({ endpoints: cluster.endpoints, ...ROOT });

@@ -81,7 +81,7 @@ test(
     const { token } = await post('auth/authenticate', { name: 'root', password: 'secret' });
     await post('maintenance/alarm', { action: 'ACTIVATE', alarm: 'CORRUPT' }, token);
     await expect(client.put('account', 'rejected')).rejects.toThrow('corrupt cluster');
-    await run(`${restore} --name ${name}`);
+    await run(`${restore} --name ${name} --restore-auth`);
     using root = login(readFileSync(join(cluster.directory, 'salvaged.db.root-password'), 'utf8'));
     expect((await eventually('a read', () => root.get('account')))?.text()).toBe('salvaged');
     await expect(it.valueAt(member)).rejects.toThrow('user name is empty');

@@ -30,7 +30,7 @@ test.concurrent(
     await cluster.reconcile();
     const remove = () => cluster.deploy({}, []).then(() => cluster.reconcile());
     await expect(cluster.restore(await cluster.backUp(), remove)).rejects.toThrow(
-      /nothing has changed: .* was revoked/,
+      /nothing has changed: .* was changed after the restore was planned/,
     );
   },
   900_000,
