@@ -22,6 +22,12 @@ import type { DiskSurvey } from '../server/index.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, listFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { drawTable } from '../terminal/table.ts';
+import { readKeyFile } from '../backup/encryption.ts';
+import { progressAtDestination } from '../recovery/quorum/older-data.ts';
+import { rejectFlags } from '../terminal/arguments.ts';
+import { archiveSource } from './backup/archive-flags.ts';
+import { KEY_FILE } from './backup/flags.ts';
+import { openWatched } from './backup/watched-destination.ts';
 import { podContext } from './recover/pod-context.ts';
 import { tool } from '../recovery/offline/world.ts';
 import { promptLine } from '../terminal/password.ts';
@@ -35,6 +41,12 @@ const FLAGS: readonly FlagSpec[] = [
     'adopt',
     'In a pod, turn volumes copied from another namespace or release into an independent cluster.',
   ),
+  textFlag(
+    'from',
+    '',
+    "The cluster's backup location. If it has a later state than the disks, its users are kept and its revision is passed.",
+  ),
+  KEY_FILE,
   textFlag('yes', '', 'Skip the confirmation prompt. The value must be the cluster ID.'),
 ];
 
@@ -58,6 +70,7 @@ export const RECOVER = soleCommand({
 async function recover(dataDirs: readonly string[], flags: Flags): Promise<void> {
   const place = podContext(process.env);
   if (dataDirs.length === 0 && place !== undefined) {
+    rejectFlags(flags, ['from', KEY_FILE.name], "in a member's pod, which cannot read backups");
     await recoverInPod(place, flags);
     return;
   }
@@ -71,12 +84,25 @@ async function recover(dataDirs: readonly string[], flags: Flags): Promise<void>
   if (flags.bool('survey')) return;
   const plan = await planForDisks(disks, flags.bool('force'));
   const moves = plan.renames.map(({ from, to }) => `${from}: moved to ${to}`);
+  const known = await progressInBackups(disks, flags);
+  if (known?.accounts) moves.push(`users and passwords: the newest at ${flags.text('from')}`);
+  else if (flags.text('from') !== '')
+    moves.push(`users and passwords: those of the disk; ${flags.text('from')} shows no later ones`);
   process.stdout.write(planText(plan, moves));
   if (!(await isConfirmed(plan, flags.text('yes')))) return refused();
-  await recoverDisks(utility, plan);
+  await recoverDisks(utility, plan, known);
   process.stdout.write(
     (await keepOnlyMember(plan.survivor.dataDir)) ? localNextText() : nextText(plan),
   );
+}
+
+async function progressInBackups(disks: readonly DiskSurvey[], flags: Flags) {
+  const url = flags.text('from');
+  if (url === '') return undefined;
+  const [keyFile, ...others] = flags.all(KEY_FILE.name);
+  const key = keyFile === undefined ? undefined : await readKeyFile(keyFile, ...others);
+  using destination = await openWatched(url);
+  return await progressAtDestination(archiveSource(destination, key), disks);
 }
 
 /**

@@ -5,7 +5,7 @@ import { exactly, type Command, type Program } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, durationFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
 import { printRows, type Rows } from '../terminal/output.ts';
-import { withProgress } from '../terminal/progress.ts';
+import { note, withProgress } from '../terminal/progress.ts';
 import { WRITE_OUT_ALL, formatOf, printLines } from './ctl/format.ts';
 import { versionCommand } from './ctl/version.ts';
 import { nextText, restoredText } from './util/after-restore.ts';
@@ -81,6 +81,10 @@ const COMMANDS: readonly Command[] = [
       boolFlag(
         'mark-compacted',
         'Accepted for compatibility with etcdutl. An increased revision is always marked as compacted.',
+      ),
+      boolFlag(
+        'restore-auth',
+        'For a file in a backup directory, keep its own users and roles instead of those of the newest backup.',
       ),
       intFlag(
         'initial-memory-map-size',
@@ -196,7 +200,10 @@ async function runRestore(snapshot: string, flags: Flags): Promise<void> {
     advertisePeerUrls: flags.list('initial-advertise-peer-urls'),
     skipHashCheck: flags.bool('skip-hash-check'),
     bumpRevision,
+    isBumpExact: flags.isGiven('bump-revision'),
+    restoresAuth: flags.bool('restore-auth'),
     progress: withProgress,
+    note,
   };
   const { restoreSnapshot } = await import('../recovery/offline/restore-snapshot.ts');
   const restored = await restoreSnapshot(await tool(), options);

@@ -73,6 +73,7 @@ export class ProgressRecorder {
     if (access === undefined) return;
     const port = new PeerPort(peerUrl, name, access);
     const { clusterId, appliedIndex: index, revision, auth } = await port.survey();
+    if (auth === undefined) return;
     const known = last?.clusterId === clusterId ? last.accounts : undefined;
     const isKnown = known?.revision === auth.revision && known.isEnabled === auth.isEnabled;
     const isUnused = auth.revision <= 1 && !auth.isEnabled;

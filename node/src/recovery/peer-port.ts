@@ -32,7 +32,8 @@ export interface Survey {
   readonly lastIndex: number;
   readonly commitIndex: number;
   readonly revision: number;
-  readonly auth: Pick<Accounts, 'revision' | 'isEnabled'>;
+  /** Members before 0.11 do not report it. */
+  readonly auth?: Pick<Accounts, 'revision' | 'isEnabled'>;
   readonly sizeBytes: number;
   readonly hasLeader: boolean;
   readonly hasLostState?: boolean;

@@ -1,11 +1,10 @@
 // Records the revision that a restore continues from, where the restore may write.
-import { isBackupError } from '../backup/index.ts';
+import { isBackupError, type ArchiveSource } from '../backup/index.ts';
 import { recordRevision } from '../backup/issued-revisions.ts';
-import type { Restore } from './request.ts';
 
 /** A clone has only read access, and a full destination must not prevent a recovery. */
 export async function tryRecordRevision(
-  { source: { destination }, operator }: Restore,
+  { destination, note }: ArchiveSource,
   revision: number,
   restore: string,
   members: Iterable<string>,
@@ -14,7 +13,7 @@ export async function tryRecordRevision(
     await recordRevision(destination, revision, restore, members);
   } catch (error) {
     if (!isBackupError(error, 'Destination')) throw error;
-    operator.note(
+    note?.(
       `${destination.label} is not writable, so it does not know that revision ${revision} is in use. Back up the restored cluster soon`,
     );
   }

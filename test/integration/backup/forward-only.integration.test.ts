@@ -7,7 +7,13 @@ import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { AccessHistory } from '../../support/forward-only.ts';
+import type { TestMember } from '../../support/member.ts';
 import { run } from '../../support/process.ts';
+
+const ownFlags = ({ name, peerUrl }: TestMember) => [
+  `--name=${name}`,
+  `--initial-advertise-peer-urls=${peerUrl}`,
+];
 
 async function afterChanges(seed: number) {
   const cluster = await startCluster({ flags: ['--bcrypt-cost=4'] });
@@ -69,8 +75,9 @@ test.each(variants(['a snapshot file', 'recover', '--force-new-cluster']))(
     const { member, history, backup, binnacle, restart, replaceData, putBack } =
       await afterChanges(4);
     if (path === 'a snapshot file') {
-      const own = [`--name=${member.name}`, `--initial-advertise-peer-urls=${member.peerUrl}`];
-      await replaceData('util', 'snapshot', 'restore', `backups/${backup.data.object}`, ...own);
+      const file = `${member.dataDir}.db`;
+      cpSync(join(member.dataDir, '../backups', backup.data.object), file);
+      await replaceData('util', 'snapshot', 'restore', file, ...ownFlags(member));
     } else if (path === 'recover') {
       await restart(async () => {
         putBack();
@@ -79,6 +86,29 @@ test.each(variants(['a snapshot file', 'recover', '--force-new-cluster']))(
       });
     } else await restart(putBack, [path]);
     await history.expectForwardOnly({ knowsAccess: false });
+  },
+  300_000,
+);
+
+test.each(variants(['a snapshot file among the backups', 'recover --from']))(
+  '%s, which shows later users',
+  async (path) => {
+    const { member, history, backup, binnacle, asRoot, restart, replaceData, putBack } =
+      await afterChanges(6);
+    await asRoot('backup', 'save', 'backups');
+    const file = `backups/${backup.data.object}`;
+    if (path === 'recover --from') {
+      await restart(async () => {
+        putBack();
+        const yes = `--yes=${backup.cluster.id}`;
+        await binnacle('recover', member.dataDir, '--force', '--from=backups', yes);
+      });
+    } else {
+      await replaceData('util', 'snapshot', 'restore', file, ...ownFlags(member));
+      await history.expectForwardOnly();
+      await replaceData('util', 'snapshot', 'restore', file, ...ownFlags(member));
+    }
+    await history.expectForwardOnly();
   },
   300_000,
 );

@@ -7,12 +7,12 @@ const DEFAULT_PEER_URL = 'http://localhost:2380';
 
 export function restoredText(
   { bumpRevision }: RestoreOptions,
-  { revision, isAuthEnabled }: RestoredSnapshot,
+  { revision, hasUncheckedUsers }: RestoredSnapshot,
 ): string {
   const raised = `The revision was raised to ${revision}, so watches restart. Leases cannot be renewed, and expire.\n`;
   const users =
     'Users and passwords are those of the snapshot. Revoke again what was revoked since.\n';
-  return (bumpRevision > 0 ? raised : '') + (isAuthEnabled ? users : '');
+  return (bumpRevision > 0 ? raised : '') + (hasUncheckedUsers ? users : '');
 }
 
 export function nextText(options: RestoreOptions, member = commandLineFor()): string {

@@ -46,16 +46,12 @@ export async function requireSameAccounts(
 }
 
 /**
- * For members that do not report their accounts.
- * @throws Error if there is access to keep
+ * For members that do not report their accounts. One that does not report this either may have it.
+ * @throws BackupError Source; the errors of the client
  */
-export async function requireNoAuth(access: ClusterAccess): Promise<void> {
+export async function isAuthEnabled(access: ClusterAccess): Promise<boolean> {
   using client = openClient(access);
-  const origin = await originOf(client, mostCurrent(await surveyMembers(client)));
-  if (origin?.isAuthEnabled === false) return;
-  throw new Error(
-    'nothing was restored: no member can report the users that a restore must keep, because they run an earlier release or are damaged. Upgrade a member first, or add --restore-auth to restore the users of that point',
-  );
+  return (await originOf(client, mostCurrent(await surveyMembers(client))))?.isAuthEnabled ?? true;
 }
 
 /**

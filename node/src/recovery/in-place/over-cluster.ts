@@ -10,7 +10,7 @@ import type { Accounts } from '../../wire/gen/archive.ts';
 import {
   currentAccounts,
   decidesAccess,
-  requireNoAuth,
+  isAuthEnabled,
   requireSameAccounts,
 } from '../access/current-access.ts';
 import { summaryOf } from '../access/declared-access.ts';
@@ -65,7 +65,7 @@ export async function restoreOverCluster(
       target,
       target.takesSafetyBackup ? databaseBytes : 0,
     );
-    const current = lost === undefined ? await runningAccounts(target) : undefined;
+    const { current, hasAuth = false } = lost === undefined ? await runningAccess(target) : {};
     const last = await accessToKeep(restore, target, current);
     const warned = { ...point, warnings: [...point.warnings, ...space.warnings, ...last.warnings] };
     const cluster = {
@@ -79,7 +79,7 @@ export async function restoreOverCluster(
       editDatabase(database, {
         newest: target.restoresAuth ? undefined : last.accounts,
         running: current,
-        wasAuthEnabled: last.wasAuthEnabled,
+        wasAuthEnabled: hasAuth || last.wasAuthEnabled,
         disablesAuth: target.disablesAuth,
         rootPassword: lost && target.rootPassword,
         hasClients: kit?.clients !== undefined,
@@ -96,11 +96,17 @@ export async function restoreOverCluster(
   }
 }
 
-async function runningAccounts(target: InPlaceTarget): Promise<Accounts | undefined> {
-  const { participants } = await surveyCluster(target.access, target.allowsAbsent);
+/** If damage hides the current users, the newest at the destination are the last that are known. */
+async function runningAccess({ access, allowsAbsent, restoresAuth }: InPlaceTarget) {
+  const { participants } = await surveyCluster(access, allowsAbsent);
   const current = await currentAccounts(participants);
-  if (current === undefined && !target.restoresAuth) await requireNoAuth(target.access);
-  return current;
+  if (current !== undefined) return { current, hasAuth: current.isEnabled };
+  const hasAuth = await isAuthEnabled(access);
+  if (hasAuth && !restoresAuth && participants.every(({ survey }) => survey.auth === undefined))
+    throw new Error(
+      'nothing was restored: the members run an earlier release, and cannot report the users that a restore must keep. Upgrade a member first, or add --restore-auth to restore the users of that point',
+    );
+  return { current, hasAuth };
 }
 
 async function accessToKeep(
@@ -139,7 +145,7 @@ async function planAndRestore(
       snapshot,
       async beforeCommit({ revision, clusterId }) {
         if (empty === undefined) await requireSameAccounts(plan.participants, cluster.current);
-        if (plan.revisionBump > 0) await tryRecordRevision(restore, revision, clusterId, ['']);
+        if (plan.revisionBump > 0) await tryRecordRevision(source, revision, clusterId, ['']);
       },
       space: cluster.space,
       isSafe: empty === undefined && cluster.takesSafetyBackup,

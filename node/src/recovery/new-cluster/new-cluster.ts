@@ -9,6 +9,8 @@ import { tryRecordRevision } from '../record-revision.ts';
 import type { NewClusterTarget, Outcome, Restore } from '../request.ts';
 import { checkNewCluster, restoreNew } from './data-dirs.ts';
 
+type Source = Pick<Restore, 'source' | 'catalog' | 'point'>;
+
 /** No deployment tool is known to manage the new cluster. */
 const UNMANAGED = { hasClients: false, ledger: undefined, certificateUser: undefined };
 
@@ -18,18 +20,7 @@ export async function restoreNewCluster(
 ): Promise<Outcome> {
   const { source, catalog, operator } = restore;
   await checkNewCluster(target);
-  const bump = bumpOf(restore, target, await issuedRevisions(source.destination));
-  const last = await lastAccess(restore, !target.restoresAuth);
-  const point = { ...restore.point, warnings: [...restore.point.warnings, ...last.warnings] };
-  const id = idOf(restore, target);
-  const edit = (database: string) =>
-    editDatabase(database, {
-      ...target,
-      ...UNMANAGED,
-      newest: target.restoresAuth ? undefined : last.accounts,
-      wasAuthEnabled: last.wasAuthEnabled,
-      saltSeed: `${point.backup.snapshot.sha256} ${target.initialCluster}`,
-    });
+  const { point, bump, edit, record } = await forwardChanges(restore, target);
   const hasArchive = catalog.timelines.length > 0;
   const plan = { kind: 'new-cluster', point, bump, hasArchive } as const;
   if (restore.isPlanOnly) {
@@ -41,13 +32,38 @@ export async function restoreNewCluster(
   }
   operator.showPlan(plan);
   const restored = await restoreNew(source, point, { ...target, revisionBump: bump }, edit);
-  const { dataDirs } = target;
-  if (bump > 0) await tryRecordRevision(restore, restored.revision, id, dataDirs.keys());
-  return { kind: 'new-cluster', point, ...restored, dataDirs };
+  await record(restored.revision);
+  return { kind: 'new-cluster', point, ...restored, dataDirs: target.dataDirs };
+}
+
+/**
+ * What the destination requires of the new cluster's revision and users. Changes nothing itself.
+ * @throws BackupError
+ */
+export async function forwardChanges(restore: Source, target: NewClusterTarget) {
+  const { source, point } = restore;
+  const bump = bumpOf(restore, target, await issuedRevisions(source.destination));
+  const last = await lastAccess(restore, !target.restoresAuth);
+  return {
+    point: { ...point, warnings: [...point.warnings, ...last.warnings] },
+    bump,
+    edit: (database: string) =>
+      editDatabase(database, {
+        ...target,
+        ...UNMANAGED,
+        newest: target.restoresAuth ? undefined : last.accounts,
+        wasAuthEnabled: last.wasAuthEnabled,
+        saltSeed: `${point.backup.snapshot.sha256} ${target.initialCluster}`,
+      }),
+    record: async (revision: number): Promise<void> => {
+      if (bump > 0)
+        await tryRecordRevision(source, revision, idOf(restore, target), target.dataDirs.keys());
+    },
+  };
 }
 
 /** The same for the commands that each restore one member of a cluster. */
-function idOf({ point }: Restore, { initialCluster, token }: NewClusterTarget): string {
+function idOf({ point }: Source, { initialCluster, token }: NewClusterTarget): string {
   return [point.backup.name, initialCluster.split(',').toSorted(), token].join(' ');
 }
 
@@ -57,7 +73,7 @@ function idOf({ point }: Restore, { initialCluster, token }: NewClusterTarget): 
  * source keeps writing.
  */
 function bumpOf(
-  restore: Restore,
+  restore: Source,
   target: NewClusterTarget,
   issued: readonly IssuedRevision[],
 ): number {

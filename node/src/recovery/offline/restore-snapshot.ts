@@ -1,7 +1,9 @@
 // Creates a member's data directory for a new cluster from a snapshot file (etcd:
 // etcdutl/snapshot/v3_snapshot.go, Restore). Validation runs before any write, and a later failure
 // leaves no partial directory.
+import { basename } from 'node:path';
 import { AuthRecords } from '../../auth/records.ts';
+import { backupOf } from '../../backup/manifest.ts';
 import { retireLeases } from '../../lease/lease-bucket.ts';
 import type { DataPaths } from '../../server-flags/paths.ts';
 import { assertAdvertised, plannedCluster } from '../../server/data-dir/bootstrap-plan.ts';
@@ -23,12 +25,18 @@ export interface RestoreOptions {
   readonly skipHashCheck: boolean;
   /** Added to the latest revision, which is then marked as compacted. 0 gives etcd's result. */
   readonly bumpRevision: number;
+  /** The operator chose `bumpRevision`, so it is not raised to pass later backups. */
+  readonly isBumpExact?: boolean;
+  /** Keeps the users of a backup, even if later backups have others. */
+  readonly restoresAuth?: boolean;
   readonly progress?: Progress;
+  readonly note?: (line: string) => void;
 }
 
 export interface RestoredSnapshot {
   readonly revision: number;
-  readonly isAuthEnabled: boolean;
+  /** Authentication is enabled, and nothing shows whether its users have changed since. */
+  readonly hasUncheckedUsers: boolean;
 }
 
 /** @throws ConfigError, Error */
@@ -41,16 +49,28 @@ export async function restoreSnapshot(
   const paths = pathsOf(options.dataDir, options.walDir);
   await requireEmpty(tool, paths);
   await requireFile(tool, options.snapshot);
-  return withDecompressed(options.snapshot, (snapshot) =>
-    writeDataDir(tool, paths, cluster, { ...options, snapshot }),
+  // Other members may be restored from a copy of the file, and must get the same data.
+  const changes = cluster.members.length === 1 ? await changesFor(options) : undefined;
+  const bumpRevision = changes?.bump ?? options.bumpRevision;
+  const restored = await withDecompressed(options.snapshot, (snapshot) =>
+    writeDataDir(tool, paths, cluster, { ...options, snapshot, bumpRevision, edit: changes?.edit }),
   );
+  await changes?.record(restored.revision);
+  return restored;
+}
+
+async function changesFor(options: RestoreOptions) {
+  const name = backupOf(basename(options.snapshot))?.name;
+  if (name === undefined || options.bumpRevision === 0) return undefined;
+  // The backup code is loaded on demand, because other files do not need it.
+  return (await import('./backup-file.ts')).changesForBackup(name, options);
 }
 
 async function writeDataDir(
   tool: Tool,
   paths: DataPaths,
   cluster: ReturnType<typeof plannedCluster>,
-  options: RestoreOptions,
+  options: RestoreOptions & { readonly edit: ((database: string) => Promise<unknown>) | undefined },
 ): Promise<RestoredSnapshot> {
   const databaseBytes = await readSnapshotFile(options.snapshot, options.skipHashCheck);
   const problems = await checkFile(tool.world, options.snapshot);
@@ -61,12 +81,16 @@ async function writeDataDir(
     await disk.makeDirectory(paths.snapDir);
     await copyDatabase(options.snapshot, databaseBytes, paths.database, options.progress);
     await disk.syncDirectory(paths.snapDir);
-    const isAuthEnabled = await withBackend(tool, paths.database, (backend) => {
-      if (options.bumpRevision > 0) retireLeases(backend);
-      return new AuthRecords(backend).isEnabled;
-    });
+    let hasUncheckedUsers = false;
+    if (options.edit) await options.edit(paths.database);
+    else {
+      hasUncheckedUsers = await withBackend(tool, paths.database, (backend) => {
+        if (options.bumpRevision > 0) retireLeases(backend);
+        return new AuthRecords(backend).isEnabled;
+      });
+    }
     const revision = await writeRestoredMember(tool, paths, cluster, options.bumpRevision);
-    return { revision, isAuthEnabled };
+    return { revision, hasUncheckedUsers };
   } catch (error) {
     await disk.removeDirectory(isNew ? paths.dataDir : paths.memberDir);
     await disk.removeDirectory(paths.walDir);

@@ -53,7 +53,7 @@ export async function isOlderThan(
 export async function progressAtDestination(
   source: ArchiveSource,
   disks: readonly DiskSurvey[],
-  beforeReading: () => void,
+  beforeReading?: () => void,
 ): Promise<KnownProgress | undefined> {
   const clusterId = formatId(disks[0]!.clusterId);
   const catalog = await loadArchive(source.destination, { budget: 0 });
@@ -66,7 +66,7 @@ export async function progressAtDestination(
   const revision = Math.max(backup.content.revision, end?.revision ?? 0);
   if (!lacks(disks, { clusterId, index, revision })) return undefined;
 
-  beforeReading();
+  beforeReading?.();
   const { accounts, warnings } = await newestAccess(source, catalog, backup);
   for (const warning of warnings) source.note?.(warning);
   const issued = (await issuedRevisions(source.destination)).at(-1)?.revision ?? 0;

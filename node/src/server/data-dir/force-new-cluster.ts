@@ -1,13 +1,7 @@
 // Turns one member's data into a cluster of its own, for --force-new-cluster and `binnacle recover`.
 // The lost members may have acknowledged writes that this data lacks, so it goes back in time like a
 // restore. One commit of the database decides it, and the next start finishes what a crash leaves.
-import {
-  EtcdError,
-  REVISION_BUMP,
-  formatId,
-  utf8FromText,
-  type MemberId,
-} from '../../base/index.ts';
+import { REVISION_BUMP, formatId, utf8FromText, type MemberId } from '../../base/index.ts';
 import { Membership, confStateOf } from '../../apply/index.ts';
 import { compareAccounts } from '../../auth/index.ts';
 import { forgetHistory, type StoredLog } from '../../integrity/index.ts';
@@ -17,8 +11,8 @@ import { type Backend, SnapshotFiles, Wal, readValidSnapshots } from '../../stor
 import { decode } from '../../wire/index.ts';
 import type { Accounts } from '../../wire/gen/archive.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
-import { ConfChange, EntryType, Snapshot } from '../../wire/gen/raft.ts';
-import { changeMembers } from '../member/change-members.ts';
+import { EntryType, Snapshot } from '../../wire/gen/raft.ts';
+import { replayChange } from '../member/change-members.ts';
 import { Replay } from '../restore/replay.ts';
 import type { RestoreWorld } from '../restore/restored-member.ts';
 import { declareCluster } from './declaration.ts';
@@ -87,18 +81,8 @@ const unlistedMember = (id: MemberId) => ({
 
 function membersAfterLog({ membership, log, stored }: ForcedData): Membership {
   const members = membership.scratch({ members: membership.list(), removed: [] });
-  for (const { type, index, data } of log.entries) {
-    if (type !== EntryType.EntryConfChange || index <= stored.index) continue;
-    const change = decode(ConfChange, data);
-    try {
-      members.validate(change);
-    } catch (error) {
-      // Every member skips an invalid change.
-      if (error instanceof EtcdError) continue;
-      throw error;
-    }
-    changeMembers(members, change);
-  }
+  for (const { type, index, data } of log.entries)
+    if (type === EntryType.EntryConfChange && index > stored.index) replayChange(members, data);
   return members;
 }
 

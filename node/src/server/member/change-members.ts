@@ -1,7 +1,8 @@
 // Applies a committed configuration change to the member list and the peer connections.
-import { textFromUtf8 } from '../../base/index.ts';
+import { EtcdError, textFromUtf8 } from '../../base/index.ts';
 import { memberChangeFromBytes, memberFromJson, type Membership } from '../../apply/index.ts';
-import { ConfChangeType, type ConfChange } from '../../wire/gen/raft.ts';
+import { ConfChange, ConfChangeType } from '../../wire/gen/raft.ts';
+import { decode } from '../../wire/index.ts';
 import type { StateEvents } from './state-events.ts';
 
 export function changeMembers(
@@ -32,4 +33,16 @@ export function changeMembers(
       if (!isSelf) events?.transport?.updatePeer(change.nodeId, peerUrls);
     }
   }
+}
+
+/** For a change in the log, without a running member. Every member skips one that is invalid. */
+export function replayChange(membership: Membership, data: Uint8Array): void {
+  const change = decode(ConfChange, data);
+  try {
+    membership.validate(change);
+  } catch (error) {
+    if (error instanceof EtcdError) return;
+    throw error;
+  }
+  changeMembers(membership, change);
 }

@@ -8,12 +8,11 @@ import {
   type V2Content,
   type ConsistentIndex,
 } from '../../apply/index.ts';
-import { compareVersions, EtcdError, messageOf } from '../../base/index.ts';
+import { compareVersions, messageOf } from '../../base/index.ts';
 import type { SnapshotFiles, WalState } from '../../storage/index.ts';
-import { decode } from '../../wire/index.ts';
-import { ConfChange, EntryType, type Entry } from '../../wire/gen/raft.ts';
+import { EntryType, type Entry } from '../../wire/gen/raft.ts';
 import { ConfigError, MIN_CLUSTER_VERSION, type ServerConfig } from '../../server-flags/index.ts';
-import { changeMembers } from '../member/change-members.ts';
+import { replayChange } from '../member/change-members.ts';
 import { assertNoV2Keys } from './v2-keys.ts';
 
 function usesV2Store({ clusterVersion = MIN_CLUSTER_VERSION }: Membership): boolean {
@@ -87,12 +86,5 @@ function replay(membership: Membership, { type, data }: Entry): void {
     membership.updateAttributes(memberId, name, clientUrls);
     return;
   }
-  const change = decode(ConfChange, data);
-  try {
-    membership.validate(change);
-  } catch (error) {
-    if (error instanceof EtcdError) return;
-    throw error;
-  }
-  changeMembers(membership, change);
+  replayChange(membership, data);
 }
