@@ -3,7 +3,10 @@
 import { readFileSync } from 'node:fs';
 
 const KNOWN_BREAKS = {
-  '0.11.0': [/^new permission: patch apps\/deployments\/scale \S+-bootstrap$/],
+  '0.11.0': [
+    /^new permission: patch apps\/deployments\/scale \S+-bootstrap$/,
+    /^default of --bump-revision of util snapshot restore: was '0', is '1000000000'$/,
+  ],
 };
 
 /** Whether `problem` is accepted against the release in the directory `checkout`. */
