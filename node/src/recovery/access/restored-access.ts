@@ -1,4 +1,4 @@
-// Decides who has access to restored data, before any member serves it. A restore takes back keys,
+// Decides who has access to restored data, before any member serves it. A restore rolls back keys,
 // but no revocation: the database gets the newest users, passwords and roles that are known.
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';

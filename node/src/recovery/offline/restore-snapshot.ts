@@ -9,28 +9,17 @@ import type { DataPaths } from '../../server-flags/paths.ts';
 import { assertAdvertised, plannedCluster } from '../../server/data-dir/bootstrap-plan.ts';
 import { writeRestoredMember } from '../../server/restore/restored-member.ts';
 import { checkFile } from '../../storage/index.ts';
+import type { BackupFileOptions } from './backup-file.ts';
 import { withDecompressed } from './compressed-snapshot.ts';
 import { copyDatabase, readSnapshotFile, type Progress } from './snapshot-file.ts';
 import { pathsOf, requireFile, withBackend, type Tool } from './world.ts';
 
-export interface RestoreOptions {
-  readonly snapshot: string;
-  readonly name: string;
-  readonly dataDir: string;
+export interface RestoreOptions extends BackupFileOptions {
   /** If empty, the WAL is stored in the data directory. */
   readonly walDir: string;
-  readonly initialCluster: string;
-  readonly initialClusterToken: string;
   readonly advertisePeerUrls: readonly string[];
   readonly skipHashCheck: boolean;
-  /** Added to the latest revision, which is then marked as compacted. 0 gives etcd's result. */
-  readonly bumpRevision: number;
-  /** The operator chose `bumpRevision`, so it is not raised to pass later backups. */
-  readonly isBumpExact?: boolean;
-  /** Keeps the users of a backup, even if later backups have others. */
-  readonly restoresAuth?: boolean;
   readonly progress?: Progress;
-  readonly note?: (line: string) => void;
 }
 
 export interface RestoredSnapshot {
