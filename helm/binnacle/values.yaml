@@ -225,6 +225,16 @@ disruptionBudget:
   # block a drain. One of IfHealthyBudget, AlwaysAllow.
   # unhealthyPodEvictionPolicy:
 
+# Rolling updates of the members.
+rollout:
+  # How long the first updated member must run without a restart before a second one is stopped.
+  proofSeconds: 10
+  # How long an updated member can stay unscheduled or unready before it returns to the previous
+  # template. Extended automatically while an autoscaler adds a node or a large database opens.
+  startTimeoutSeconds: 90
+  # Update only the members with this ordinal or a higher one, as a canary.
+  partition: 0
+
 # The client Service.
 service:
   # Type of the client Service. One of ClusterIP, NodePort, LoadBalancer.

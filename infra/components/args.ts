@@ -55,6 +55,8 @@ export interface ClusterArgs {
   placement?: PlacementArgs;
   /** PodDisruptionBudget for member pods. */
   disruptionBudget?: DisruptionBudgetArgs;
+  /** Rolling updates of the members. */
+  rollout?: RolloutArgs;
   /** The client Service. */
   service?: ServiceArgs;
   /** One Service per member, for clients outside Kubernetes. */
@@ -604,6 +606,23 @@ export const EvictionPolicy = {
   alwaysAllow: 'AlwaysAllow',
 } as const;
 export type EvictionPolicy = (typeof EvictionPolicy)[keyof typeof EvictionPolicy];
+
+/** Rolling updates of the members. */
+export interface RolloutArgs {
+  /**
+   * How long the first updated member must run without a restart before a second one is
+   * stopped. Default: 10.
+   */
+  proofSeconds?: Input<number>;
+  /**
+   * How long an updated member can stay unscheduled or unready before it returns to the
+   * previous template. Extended automatically while an autoscaler adds a node or a large
+   * database opens. Default: 90.
+   */
+  startTimeoutSeconds?: Input<number>;
+  /** Update only the members with this ordinal or a higher one, as a canary. Default: 0. */
+  partition?: Input<number>;
+}
 
 /** The client Service. */
 export interface ServiceArgs {

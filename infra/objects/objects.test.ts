@@ -321,6 +321,7 @@ describe('the StatefulSet', () => {
     ['backups', { backup: S3 }],
     ['a volume that grows', { storage: { size: '16Gi', templateSize: '8Gi' } }],
     ['a budget', { disruptionBudget: { maxUnavailable: 0 } }],
+    ['rollouts', { rollout: { proofSeconds: 0, startTimeoutSeconds: 600, partition: 2 } }],
     ['monitoring', { monitoring: { serviceMonitor: { enabled: true } } }],
     ['who connects', { networkPolicy: { clients: [{ podSelector: {} }] } }],
   ])('restarts nobody for %s', (_, input) => {
@@ -339,6 +340,21 @@ describe('the StatefulSet', () => {
     };
     expect(gateOf({ members: 5 })).toBe(gateOf({}));
     expect(gateOf({ extraFlags: ['--log-level=debug'] })).not.toBe(gateOf({}));
+    expect(gateOf({ rollout: { proofSeconds: 60 } })).toBe(gateOf({}));
+    expect(new Set([0, 1, 2].map((partition) => gateOf({ rollout: { partition } }))).size).toBe(3);
+  });
+
+  it('has the rollout settings as annotations, unless they have their defaults', () => {
+    const annotationsOf = (input: ClusterConfigInput) =>
+      only(render(input), 'StatefulSet').metadata.annotations ?? {};
+    const expected = {
+      'binnacle.dev/proof-seconds': '0',
+      'binnacle.dev/start-timeout-seconds': '600',
+      'binnacle.dev/partition': '2',
+    };
+    const rollout = { proofSeconds: 0, startTimeoutSeconds: 600, partition: 2 };
+    expect(annotationsOf({ rollout })).toMatchObject(expected);
+    expect(Object.keys(annotationsOf({})).filter((key) => key in expected)).toEqual([]);
   });
 
   it('passes settings of the store as flags', () => {

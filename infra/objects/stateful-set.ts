@@ -2,9 +2,14 @@
 // backups, so those can change without a restart.
 import { COMMON_METADATA, OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
 import {
+  DEFAULT_PROOF_SECONDS,
+  DEFAULT_START_TIMEOUT_SECONDS,
   HELD_PARTITION,
+  PROOF_SECONDS,
   ROLLOUT_GATE,
+  START_TIMEOUT_SECONDS,
   TRIAL_RESOURCES,
+  USER_PARTITION,
 } from '../../node/src/kubernetes/rollout-fields.ts';
 import { LEADER_ZONES } from '../../node/src/kubernetes/leader-zones.ts';
 import { PROMOTE } from '../../node/src/kubernetes/standby.ts';
@@ -63,6 +68,7 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
       ...(common && { [COMMON_METADATA]: canonicalJson(common) }),
       ...reloaderExclusions(setup),
       [ROLLOUT_GATE]: rolloutGateName(setup),
+      ...rolloutSettings(setup),
       [TRIAL_RESOURCES]: canonicalJson(resourcesOf(config.reconcile.resources).resources ?? {}),
       ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
       ...(leaderZones.length > 0 && { [LEADER_ZONES]: leaderZones.join() }),
@@ -85,6 +91,17 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
   };
 }
 
+function rolloutSettings({ config }: ClusterSetup): Record<string, string> {
+  const { proofSeconds, startTimeoutSeconds, partition } = config.rollout;
+  return {
+    ...(proofSeconds !== DEFAULT_PROOF_SECONDS && { [PROOF_SECONDS]: `${proofSeconds}` }),
+    ...(startTimeoutSeconds !== DEFAULT_START_TIMEOUT_SECONDS && {
+      [START_TIMEOUT_SECONDS]: `${startTimeoutSeconds}`,
+    }),
+    ...(partition > 0 && { [USER_PARTITION]: `${partition}` }),
+  };
+}
+
 /** Members reload these objects while they run, so Reloader need not restart them. */
 function reloaderExclusions(setup: ClusterSetup): Record<string, string> {
   const { config, policy, backupStatus, serverTls, peerTls, clientTls, login } = namesOf(setup);
@@ -100,9 +117,12 @@ export const memberTemplate = (setup: ClusterSetup): PodTemplate =>
     labels: { ...setup.config.podLabels, ...sourceAccess(setup).labels },
   });
 
-/** Each pod template has its own gate, which is created unready. */
-export const rolloutGateName = (setup: ClusterSetup): string =>
-  `${setup.config.name}-rollout-${jobHash(memberTemplate(setup))}`;
+/** Each pod template and partition has its own gate, which is created unready. */
+export function rolloutGateName(setup: ClusterSetup): string {
+  const { name, rollout } = setup.config;
+  const canary = rollout.partition > 0 ? [{ partition: rollout.partition }] : [];
+  return `${name}-rollout-${jobHash(memberTemplate(setup), ...canary)}`;
+}
 
 function memberSpec(setup: ClusterSetup): PodSpec {
   const { audit, storage, sidecars, initContainers } = setup.config;

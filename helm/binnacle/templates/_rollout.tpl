@@ -45,13 +45,17 @@ spec:
 {{- end }}
 
 {{- /*
-The name of the rollout gate: each pod template has its own, which is created unready. One that is
-left from an earlier attempt with this template may be scaled to zero already, so it is not used
-again. A release without Jobs has one gate, so that nothing needs pruning.
+The name of the rollout gate: each pod template and partition has its own, which is created unready.
+One that is left from an earlier attempt may be scaled to zero already, so it is not used again.
+A release without Jobs has one gate, so that nothing needs pruning.
 */}}
 {{- define "binnacle.rolloutGate" -}}
 {{- $name := include "binnacle.fullname" . }}
-{{- $checksum := include "binnacle.memberPod" . | fromYaml | toRawJson | sha256sum | trunc 8 }}
+{{- $inputs := list (include "binnacle.memberPod" . | fromYaml | toRawJson) }}
+{{- with int .Values.rollout.partition }}
+{{- $inputs = append $inputs (dict "partition" . | toRawJson) }}
+{{- end }}
+{{- $checksum := join "\n" $inputs | sha256sum | trunc 8 }}
 {{- $gate := printf "%s-rollout-%s" $name $checksum }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | default dict }}
 {{- $inUse := dig "metadata" "annotations" "binnacle.dev/rollout-gate" "" $live }}
@@ -77,6 +81,17 @@ again. A release without Jobs has one gate, so that nothing needs pruning.
 configmaps.exclude.reloader.stakater.com/reload: {{ join "," $maps }}
 secrets.exclude.reloader.stakater.com/reload: {{ join "," $secrets }},{{ $name }}-login
 binnacle.dev/rollout-gate: {{ include "binnacle.rolloutGate" . | quote }}
+{{- with .Values.rollout }}
+{{- if ne (int .proofSeconds) 10 }}
+binnacle.dev/proof-seconds: {{ int .proofSeconds | toString | quote }}
+{{- end }}
+{{- if ne (int .startTimeoutSeconds) 90 }}
+binnacle.dev/start-timeout-seconds: {{ int .startTimeoutSeconds | toString | quote }}
+{{- end }}
+{{- if int .partition }}
+binnacle.dev/partition: {{ int .partition | toString | quote }}
+{{- end }}
+{{- end }}
 {{- $trial := include "binnacle.resources" .Values.reconcile.resources | fromYaml }}
 binnacle.dev/trial-resources: {{ $trial.resources | default dict | toRawJson | toJson }}
 {{- with include "binnacle.commonMetadata" . }}

@@ -212,6 +212,7 @@ const SINGLE: readonly Input[] = [
       tolerations: [TOLERATION, { operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 5 }],
     },
   },
+  { rollout: { proofSeconds: 0, startTimeoutSeconds: 600, partition: 2 } },
   { placement: { leaderZones: ['eu-central-1a', '2'] } },
   {
     podSpec: {

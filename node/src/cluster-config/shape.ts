@@ -31,6 +31,7 @@ import {
   reconcile,
   resources,
 } from './pods.ts';
+import { rollout } from './rollout.ts';
 import { standby } from './standby.ts';
 import { autoCompaction, storage } from './store.ts';
 import { tls } from './tls.ts';
@@ -76,6 +77,7 @@ export const clusterShape = section({
   podSpec,
   placement: placement.prefault({}).describe('Scheduling of member pods.'),
   disruptionBudget: disruptionBudget.prefault({}).describe('PodDisruptionBudget for member pods.'),
+  rollout: rollout.prefault({}).describe('Rolling updates of the members.'),
   service: service.prefault({}).describe('The client Service.'),
   memberServices: memberServices
     .prefault({})

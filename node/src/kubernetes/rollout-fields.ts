@@ -9,6 +9,17 @@ export const HELD_PARTITION = 1_000;
  */
 export const ROLLOUT_GATE = 'binnacle.dev/rollout-gate';
 
+/** A StatefulSet annotation with the lowest ordinal to update: `rollout.partition`, or the user's. */
+export const USER_PARTITION = 'binnacle.dev/partition';
+
+/** A StatefulSet annotation with `rollout.proofSeconds`, absent at the default. */
+export const PROOF_SECONDS = 'binnacle.dev/proof-seconds';
+export const DEFAULT_PROOF_SECONDS = 10;
+
+/** A StatefulSet annotation with `rollout.startTimeoutSeconds`, absent at the default. */
+export const START_TIMEOUT_SECONDS = 'binnacle.dev/start-timeout-seconds';
+export const DEFAULT_START_TIMEOUT_SECONDS = 90;
+
 /** A StatefulSet annotation with the resources of the trial pod, as JSON. */
 export const TRIAL_RESOURCES = 'binnacle.dev/trial-resources';
 

@@ -3,7 +3,7 @@
 import type { KubernetesApi, ObjectName } from './api.ts';
 import { releaseFieldOwnership } from './field-owners.ts';
 import { STATEFUL_SETS } from './resources.ts';
-import { HELD_PARTITION } from './rollout-fields.ts';
+import { HELD_PARTITION, USER_PARTITION } from './rollout-fields.ts';
 import type { StatefulSet } from './types.ts';
 
 /**
@@ -12,8 +12,6 @@ import type { StatefulSet } from './types.ts';
  */
 export type Strategy = 'hold' | 'open';
 
-/** The user's partition, below which no pod is updated. */
-const USER_PARTITION = 'binnacle.dev/partition';
 /** The revision that the strategy was opened for. Without it, OnDelete is the user's choice. */
 const STEP = 'binnacle.dev/rollout-step';
 /** Version 0.9.0 stores this in `USER_PARTITION` while volumes move. */
