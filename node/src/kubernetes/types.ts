@@ -107,11 +107,13 @@ export interface Container {
   readonly name: string;
   readonly args?: readonly string[];
   readonly ports?: readonly object[];
+  readonly lifecycle?: Readonly<Record<string, unknown>>;
 }
 
 export interface PodTemplate {
   readonly metadata?: ObjectMeta;
   readonly spec?: PodPlacement & {
+    readonly initContainers?: readonly Container[];
     readonly containers?: readonly Container[];
     readonly volumes?: readonly object[];
   };

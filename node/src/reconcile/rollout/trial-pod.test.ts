@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { resultOf } from './trial-pod.ts';
+import { resultOf, trialPod } from './trial-pod.ts';
 
 const pod = (status: object, spec: object = { nodeName: 'a' }) => ({
   metadata: {
@@ -39,4 +39,14 @@ test('a missing Secret fails at once, and a slow kubelet does not', () => {
       .verdict;
   expect(verdict('MountVolume.SetUp failed: secret "ca" not found')).toBe('failed');
   expect(verdict('MountVolume.SetUp failed: failed to sync secret cache')).toBe('pending');
+});
+
+test('has no hook that sleeps, because a sleep must fit in the grace period', () => {
+  const postStart = { exec: { command: ['true'] } };
+  const sidecar = { name: 'logs', lifecycle: { postStart, preStop: { sleep: { seconds: 5 } } } };
+  const spec = { containers: [sidecar], initContainers: [{ ...sidecar, restartPolicy: 'Always' }] };
+  const set = { metadata: { name: 'b' }, spec: { template: { spec } } };
+  const text = JSON.stringify(trialPod(set, { metadata: {} }, 'small'));
+  expect(text).not.toContain('preStop');
+  expect(text.match(/postStart/g)).toHaveLength(2);
 });

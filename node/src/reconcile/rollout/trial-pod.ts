@@ -51,9 +51,10 @@ export function trialPod(set: StatefulSet, owner: KubernetesObject, size: 'membe
     // With one member on every node, these would exclude all of them.
     affinity: { ...spec.affinity, podAntiAffinity: undefined },
     topologySpreadConstraints: [],
+    initContainers: (spec.initContainers ?? []).map(withoutSleep),
     // A host port would conflict with that of a member.
     containers: (spec.containers ?? []).map((one) => ({
-      ...(one.name === 'binnacle' ? asCheck(one) : one),
+      ...withoutSleep(one.name === 'binnacle' ? asCheck(one) : one),
       ports: (one.ports ?? []).map((port) => ({ ...port, hostPort: undefined })),
     })),
     volumes: [
@@ -79,6 +80,14 @@ export function trialPod(set: StatefulSet, owner: KubernetesObject, size: 'membe
     },
     spec: pod,
   };
+}
+
+/** The API server rejects a sleep that is longer than the grace period. */
+function withoutSleep(container: Container): Container {
+  if (container.lifecycle === undefined) return container;
+  const hooks = Object.entries(container.lifecycle);
+  const lifecycle = Object.fromEntries(hooks.filter(([, hook]) => !('sleep' in Object(hook))));
+  return { ...container, lifecycle };
 }
 
 export function resultOf(pod: Pod, events: readonly WorkloadEvent[], nowMs: number): TrialResult {
