@@ -23,7 +23,7 @@ const PROBE_TIMEOUT_MS = 3000;
  * Changing an annotation makes the kubelet sync the pod, including its mounted Secrets and
  * ConfigMaps.
  */
-const REFRESH = 'binnacle.dev/refresh';
+export const REFRESH = 'binnacle.dev/refresh';
 
 /**
  * Queries the member at a pod IP.
@@ -81,8 +81,8 @@ function phaseText({ status }: Pod): string {
 }
 
 /**
- * Annotates the pods. Missing pods are skipped, because they will mount the latest data when
- * recreated.
+ * Annotates the pods, which only saves time. A missing pod mounts the latest data when it is
+ * recreated. If admission denies the update, the kubelet syncs the pod within 90 seconds.
  */
 export async function refresh(
   api: Api,
@@ -96,25 +96,10 @@ export async function refresh(
       try {
         await api.patch(PODS, { namespace, name }, 'merge', body);
       } catch (error) {
-        if (!isKubernetesError(error) || error.status !== 404) throw error;
+        if (!isKubernetesError(error)) throw error;
       }
     }),
   );
-}
-
-/**
- * Gives each pod a new version. A process that stops one member after calling this for the others
- * therefore excludes any other process that has planned on the same state.
- * @throws KubernetesError (Conflict) if a pod has changed since it was read
- */
-export async function assertUnchanged(api: Api, pods: readonly Pod[], now: Date): Promise<void> {
-  for (const { metadata } of pods) {
-    const { namespace = '', name = '', resourceVersion } = metadata;
-    const annotations = { [REFRESH]: `${now.toISOString()} ${resourceVersion}` };
-    await api.patch(PODS, { namespace, name }, 'merge', {
-      metadata: { resourceVersion, annotations },
-    });
-  }
 }
 
 /**

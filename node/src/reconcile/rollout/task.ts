@@ -15,7 +15,8 @@ import {
   userPartition,
   type ObjectName,
 } from '../../kubernetes/index.ts';
-import { assertUnchanged, wakeController } from '../pods.ts';
+import { assertUnchanged } from '../fence.ts';
+import { wakeController } from '../pods.ts';
 import {
   WaitTimer,
   acted,
@@ -90,7 +91,7 @@ export class RolloutTask implements Task {
 
   private async replace({ slot, reason }: Replace, state: Observed): Promise<Outcome> {
     const { api, now, emitEvent } = this.deps;
-    const { kit, set, members } = state;
+    const { kit, set } = state;
     const isServing = reason === 'update';
     if (isServing && this.isHeld) {
       const message = 'the other members are healthy again; the rollout is resuming';
@@ -106,8 +107,7 @@ export class RolloutTask implements Task {
       reason: reason === 'down' ? 'OutdatedPodReplaced' : 'MemberUpdated',
       message,
     });
-    const others = members.flatMap((one) => (one === slot ? [] : (one.pod ?? [])));
-    if (isServing) await assertUnchanged(api, others, now());
+    if (isServing) await assertUnchanged(api, state, slot, now());
     const { resourceVersion = '' } = slot.pod?.metadata ?? {};
     await api.delete(PODS, { namespace: kit.namespace, name: slot.name }, { resourceVersion });
     this.held.reset();

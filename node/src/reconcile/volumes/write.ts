@@ -6,8 +6,10 @@ import {
   RETIRING,
   SERVICES,
   MOVING,
+  isReady,
   type ObjectMeta,
 } from '../../kubernetes/index.ts';
+import { assertUnchanged } from '../fence.ts';
 import { claimName } from '../names.ts';
 import type { ClientApi } from '../objects.ts';
 import { wakeController } from '../pods.ts';
@@ -67,6 +69,7 @@ export async function write(
         finalizers: released,
       });
     case 'delete-pod':
+      if (slot.pod && isReady(slot.pod)) await assertUnchanged(api, state, slot, now);
       return api.delete(PODS, pod, seen);
     case 'delete-claim': {
       const held =
