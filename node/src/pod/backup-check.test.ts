@@ -2,18 +2,7 @@ import { expect, test } from 'vitest';
 import { withStandby } from './decide-standby.ts';
 import { decide } from './decide.ts';
 import type { Situation } from './situation.ts';
-import {
-  EMPTY,
-  HOLDING,
-  SILENT,
-  codeOf,
-  data,
-  decided,
-  peers,
-  record,
-  running,
-  situation,
-} from './testing/situations.ts';
+import { codeOf, decided, everySituation, record, situation } from './testing/situations.ts';
 
 const checked = (more: Partial<Situation>) => decided({ checksBackups: true, ...more });
 const held = (hold: 'unchecked' | 'backups') => record({ state: 'founding', hold });
@@ -39,12 +28,8 @@ test('a standby does not wait for the check', () => {
 });
 
 test('it replaces every empty start, and no other decision', () => {
-  const states = [EMPTY, HOLDING, SILENT, running()];
-  for (const known of [undefined, record()])
-    for (const disk of [{ kind: 'empty' } as const, data()])
-      for (const pair of states.flatMap((a) => states.map((b) => peers(a, b)))) {
-        const each = situation({ record: known, disk, peers: pair });
-        const usual = codeOf(decide(each));
-        expect(checked(each)).toBe(usual === 'create' ? 'check-backups' : usual);
-      }
+  for (const each of everySituation()) {
+    const usual = codeOf(decide(each));
+    expect(checked(each)).toBe(usual === 'create' ? 'check-backups' : usual);
+  }
 });

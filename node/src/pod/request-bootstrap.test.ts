@@ -2,18 +2,7 @@ import { expect, test } from 'vitest';
 import { placeholderRecord } from '../kubernetes/index.ts';
 import { decide } from './decide.ts';
 import type { Situation } from './situation.ts';
-import {
-  EMPTY,
-  HOLDING,
-  SILENT,
-  codeOf,
-  data,
-  decided,
-  peers,
-  record,
-  running,
-  situation,
-} from './testing/situations.ts';
+import { codeOf, decided, everySituation, record, situation } from './testing/situations.ts';
 
 const withBootstrap = (more: Partial<Situation>) => decided({ bootstrapMembers: 3, ...more });
 
@@ -40,15 +29,7 @@ test('waiting pods name the log of the restore', () => {
 });
 
 test('it never starts empty, applies only when all volumes are empty, and changes nothing otherwise', () => {
-  const states = [EMPTY, HOLDING, SILENT, running()];
-  const situations = [undefined, record()].flatMap((known) =>
-    [{ kind: 'empty' } as const, data()].flatMap((disk) =>
-      states.flatMap((a) =>
-        states.map((b) => situation({ record: known, disk, peers: peers(a, b) })),
-      ),
-    ),
-  );
-  for (const each of situations) {
+  for (const each of everySituation()) {
     const decision = codeOf(decide({ ...each, bootstrapMembers: 3 }));
     const kinds = [each.disk.kind, ...each.peers.map(({ state }) => state.kind)];
     expect(decision).not.toBe('create');

@@ -78,6 +78,19 @@ export const situation = (more: Partial<Situation> = {}): Situation => ({
   waitedMs: 60_000,
   ...more,
 });
+
+/** With and without a ConfigMap, with and without data, and every state of the two peers. */
+export function everySituation(): Situation[] {
+  const states = [EMPTY, HOLDING, SILENT, running()];
+  return [undefined, record()].flatMap((known) =>
+    [{ kind: 'empty' } as const, data()].flatMap((disk) =>
+      states.flatMap((a) =>
+        states.map((b) => situation({ record: known, disk, peers: peers(a, b) })),
+      ),
+    ),
+  );
+}
+
 export const codeOf = (decision: Decision): string =>
   'code' in decision ? `${decision.kind} ${decision.code}` : decision.kind;
 export const decided = (more: Partial<Situation>): string => codeOf(decide(situation(more)));
