@@ -403,10 +403,10 @@ backup:
     # Limits, used as set. The defaults are those of a member, and ephemeral-storage for the
     # database.
     limits: {}
-  # Make a new installation wait for a restore before serving clients, even if its destination has
+  # Make a new installation wait for a restore before serving clients, even if its destinations have
   # no backups of its name. Has no effect on an existing cluster.
   waitForRestore: false
-  # Let a new cluster start empty although the destination has backups of its name, or cannot be
+  # Let a new cluster start empty although a destination has backups of its name, or cannot be
   # checked for them. Unset it once the cluster runs.
   startEmpty: false
   # Alert after this many hours without a verified backup. Must be longer than the backup interval.

@@ -33,7 +33,7 @@ test('arguments that determine which resources exist are plain values', () => {
         'kind',
       ],
       ...['verify', 'existingClaim', 'ephemeral', 'continuous', 'scrapedOtherwise'],
-      ...['defaultDeny', 'generation'],
+      ...['defaultDeny', 'generation', 'startEmpty'],
     ]),
   );
   expect(text).not.toMatch(/enabled\?: Input/);

@@ -756,15 +756,15 @@ export interface BackupArgs {
   /** Resources of the backup Jobs, the archiver and the bootstrap pod. */
   resources?: BackupResourcesArgs;
   /**
-   * Make a new installation wait for a restore before serving clients, even if its destination
-   * has no backups of its name. Has no effect on an existing cluster. Default: false.
+   * Make a new installation wait for a restore before serving clients, even if its destinations
+   * have no backups of its name. Has no effect on an existing cluster. Default: false.
    */
   waitForRestore?: Input<boolean>;
   /**
-   * Let a new cluster start empty although the destination has backups of its name, or cannot
-   * be checked for them. Unset it once the cluster runs. Default: false.
+   * Let a new cluster start empty although a destination has backups of its name, or cannot be
+   * checked for them. Unset it once the cluster runs. Default: false.
    */
-  startEmpty?: Input<boolean>;
+  startEmpty?: boolean;
   /**
    * Alert after this many hours without a verified backup. Must be longer than the backup
    * interval. Default: 26.

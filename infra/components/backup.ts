@@ -4,10 +4,18 @@ import * as pulumi from '@pulumi/pulumi';
 import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';
 import { backupAccess } from '../objects/access.ts';
 import { backupBindingJob, backupClaim, backupCronJob, secondaryCronJob } from '../objects/jobs.ts';
-import { hasBootstrapPod, hasOwnBackupClaim } from '../../node/src/cluster-config/kit-file.ts';
+import {
+  hasBootstrapPod,
+  hasOwnBackupClaim,
+  hasSecondaryCheck,
+} from '../../node/src/cluster-config/kit-file.ts';
 import { namesOf } from '../objects/names.ts';
 import { destinationPolicy, hasEgressPolicies } from '../objects/network-policy.ts';
-import { archiveDeployment, bootstrapDeployment } from '../objects/recovery.ts';
+import {
+  archiveDeployment,
+  bootstrapDeployment,
+  secondaryCheckDeployment,
+} from '../objects/recovery.ts';
 import { declareAccess } from './access.ts';
 import type { ClusterArgs } from './args.ts';
 import { withClearNamespace } from './workarounds/connection.ts';
@@ -98,7 +106,7 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
     new k8s.batch.v1.CronJob(`${name}-cron-job-backup`, from(backupCronJob), opts);
   if (hasSecondary(config.backup))
     new k8s.batch.v1.CronJob(`${name}-cron-job-secondary`, from(secondaryCronJob), opts);
-  // These pods wait for the members, and the bootstrap Deployment scales itself to zero.
+  // These pods wait for the members, and the bootstrap Deployments scale themselves to zero.
   if (config.backup.enabled && config.backup.continuous)
     new k8s.apps.v1.Deployment(
       `${name}-deployment-archive`,
@@ -110,6 +118,12 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
     from(bootstrapDeployment, SKIP_AWAIT),
     { ...opts, ...DISPOSABLE },
   );
+  if (hasSecondaryCheck(config))
+    new k8s.apps.v1.Deployment(
+      `${name}-deployment-bootstrap-secondary`,
+      from(secondaryCheckDeployment, SKIP_AWAIT),
+      { ...opts, ...DISPOSABLE },
+    );
 }
 
 /** Backups outlive the cluster, and a claim must never be replaced by an empty one. */

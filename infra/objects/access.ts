@@ -6,7 +6,11 @@ import { trialPodName } from '../../node/src/kubernetes/rollout-fields.ts';
 import { SPARE_ORDINAL, claimOfPod } from '../../node/src/kubernetes/volume-marks.ts';
 import { clientEntries, hasClients } from '../../node/src/cluster-config/clients.ts';
 import { managesCa } from '../../node/src/cluster-config/tls.ts';
-import { hasBootstrapPod, hasProvidedSecrets } from '../../node/src/cluster-config/kit-file.ts';
+import {
+  hasBootstrapPod,
+  hasProvidedSecrets,
+  hasSecondaryCheck,
+} from '../../node/src/cluster-config/kit-file.ts';
 import { metadataOf, namesOf } from './names.ts';
 import { rolloutGateName } from './stateful-set.ts';
 import type { Manifest, PolicyRule } from './manifest.ts';
@@ -158,8 +162,15 @@ export function reconcileAccess(setup: ClusterSetup): Access {
   return account(setup, namesOf(setup).reconcile, 'reconcile', reconcileRules(setup));
 }
 
+/** The bootstrap pod starts the check of the second destination, which stops itself. */
+function secondaryCheckRules(setup: ClusterSetup): PolicyRule[] {
+  return hasSecondaryCheck(setup.config)
+    ? [rule('apps', 'deployments/scale', ['patch'], [namesOf(setup)['bootstrap-secondary']])]
+    : [];
+}
+
 export function backupAccess(setup: ClusterSetup): Access {
-  const rules = [...backupRules(setup), ...bootstrapRules(setup)];
+  const rules = [...backupRules(setup), ...bootstrapRules(setup), ...secondaryCheckRules(setup)];
   return account(setup, namesOf(setup).backup, 'backup', rules);
 }
 

@@ -20,6 +20,7 @@ import {
   hasBootstrap,
   hasBootstrapPod,
   hasOwnBackupClaim,
+  hasSecondaryCheck,
 } from '../../node/src/cluster-config/kit-file.ts';
 import { kitConfigMap } from './kit-json.ts';
 import type { Manifest } from './manifest.ts';
@@ -31,7 +32,12 @@ import {
   networkPolicy,
 } from './network-policy.ts';
 import { reconcileCronJob, reconcileJob, reconcilerDeployment } from './reconciler.ts';
-import { archiveDeployment, bootstrapDeployment, bootstrappedStatefulSet } from './recovery.ts';
+import {
+  archiveDeployment,
+  bootstrapDeployment,
+  bootstrappedStatefulSet,
+  secondaryCheckDeployment,
+} from './recovery.ts';
 import { rolloutGate } from './rollout-gate.ts';
 import { clientService, headlessService, memberService } from './services.ts';
 import { statefulSet } from './stateful-set.ts';
@@ -101,6 +107,7 @@ function backups(setup: ClusterSetup): Manifest[] {
     ...(hasSecondary(backup) ? [secondaryCronJob(setup)] : []),
     ...(backup.enabled && backup.continuous ? [archiveDeployment(setup)] : []),
     bootstrapDeployment(setup),
+    ...(hasSecondaryCheck(setup.config) ? [secondaryCheckDeployment(setup)] : []),
   ];
 }
 

@@ -18,6 +18,7 @@ export type Component =
   | 'backup'
   | 'archive'
   | 'bootstrap'
+  | 'bootstrap-secondary'
   | 'rollout'
   | 'image-check';
 
@@ -60,6 +61,7 @@ export function namesOf({ config: { name, tls } }: ClusterSetup) {
     secondary: `${name}-secondary`,
     archive: `${name}-archive`,
     bootstrap: bootstrapName(name),
+    'bootstrap-secondary': bootstrapName(name, true),
     dashboard: `${name}-dashboard`,
   } as const;
 }

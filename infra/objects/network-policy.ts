@@ -97,7 +97,7 @@ export function egressPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
 export function destinationPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
   const { backup, bootstrap } = setup.config;
   const sections = [...(backup.enabled ? [backup, backup.secondary] : []), bootstrap.from];
-  const values = ['backup', 'archive', 'bootstrap'];
+  const values = ['backup', 'archive', 'bootstrap', 'bootstrap-secondary'];
   return policy(metadataOf(setup, namesOf(setup).backup, 'backup'), {
     podSelector: {
       matchLabels: ownLabels(setup),

@@ -1,5 +1,5 @@
-// The Deployments of point-in-time recovery: the archiver, and the one that acts when the cluster
-// has no data. Neither runs in the members' pods, so turning them on or off restarts no member, and
+// The Deployments of point-in-time recovery: the archiver, and those that act when the cluster
+// has no data. None runs in the members' pods, so turning them on or off restarts no member, and
 // members never hold the destination's credentials.
 import { BOOTSTRAP_MEMBERS } from '../../node/src/kubernetes/bootstrap-deployment.ts';
 import { backupPodSpec, claimAt, secretAt } from './backup-pod.ts';
@@ -8,6 +8,7 @@ import {
   BOOTSTRAP_KEY_DIR,
   BOOTSTRAP_VOLUME_PATH,
   bootstrapClaimOf,
+  hasSecondaryCheck,
 } from '../../node/src/cluster-config/kit-file.ts';
 import { jobHash, kitJsonOf } from './kit-json.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
@@ -19,7 +20,7 @@ import type { ClusterSetup } from './types.ts';
 /** Restarts the pod when the settings that it reads from kit.json change. */
 const SETTINGS_CHECKSUM = 'binnacle.dev/settings-checksum';
 
-/** Neither pod uses the secondary destination. */
+/** For a pod that does not depend on the secondary destination. */
 const firstBackupOf = (setup: ClusterSetup) => ({
   ...kitJsonOf(setup).backup,
   secondary: undefined,
@@ -46,7 +47,8 @@ export function archiveDeployment(setup: ClusterSetup): Manifest<'Deployment'> {
 export function bootstrapDeployment(setup: ClusterSetup): Manifest<'Deployment'> {
   const { destination, encryption } = setup.config.bootstrap.from;
   const { bootstrap } = kitJsonOf(setup);
-  const backup = firstBackupOf(setup);
+  // Its check ends the hold only if there is no second destination to check.
+  const backup = hasSecondaryCheck(setup.config) ? kitJsonOf(setup).backup : firstBackupOf(setup);
   const pod = backupPodSpec(setup, {
     name: 'bootstrap',
     args: ['bootstrap'],
@@ -70,6 +72,16 @@ export function bootstrapDeployment(setup: ClusterSetup): Manifest<'Deployment'>
   });
 }
 
+/** Like the secondary CronJob, its pod has only the secondary destination's Secrets and claim. */
+export function secondaryCheckDeployment(setup: ClusterSetup): Manifest<'Deployment'> {
+  const args = ['bootstrap', '--secondary'];
+  return deployment(setup, 'bootstrap-secondary', {
+    pod: backupPodSpec(setup, { name: 'bootstrap', args, isSecondary: true }),
+    spec: { strategy: { type: 'Recreate' } },
+    settings: { backup: kitJsonOf(setup).backup },
+  });
+}
+
 /** Members read the annotation, which is not part of their pod template. */
 export function bootstrappedStatefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
   const set = statefulSet(setup);
@@ -82,12 +94,14 @@ export function bootstrappedStatefulSet(setup: ClusterSetup): Manifest<'Stateful
 
 function deployment(
   setup: ClusterSetup,
-  component: 'archive' | 'bootstrap',
+  component: 'archive' | 'bootstrap' | 'bootstrap-secondary',
   { pod, spec, settings }: { pod: PodSpec; spec: Partial<DeploymentSpec>; settings: object },
 ): Manifest<'Deployment'> {
   const annotations = { [SETTINGS_CHECKSUM]: jobHash(settings) };
   const source = component === 'bootstrap' ? setup.config.bootstrap.from.destination : undefined;
-  const labels = identityLabels(setup.config.backup, source);
+  const { backup } = setup.config;
+  const { destination } = component === 'bootstrap-secondary' ? backup.secondary : backup;
+  const labels = identityLabels({ enabled: backup.enabled, destination }, source);
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',

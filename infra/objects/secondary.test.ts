@@ -12,6 +12,7 @@ import { backupCronJob, secondaryCronJob } from './jobs.ts';
 import { parseKitFile } from '../../node/src/cluster-config/kit-reader.ts';
 import { kitJsonOf } from './kit-json.ts';
 import { destinationPolicy } from './network-policy.ts';
+import { bootstrapDeployment, secondaryCheckDeployment } from './recovery.ts';
 import type { ClusterSetup } from './types.ts';
 
 const kitFileOf = (setup: Parameters<typeof kitJsonOf>[0]) =>
@@ -37,7 +38,7 @@ const setupOf = (secondary: Backup['secondary']): ClusterSetup => ({
 });
 
 describe('backup.secondary', () => {
-  it('adds a CronJob, and restarts neither the members nor the archiver', () => {
+  it('adds its own pods, and restarts neither the members nor the archiver', () => {
     const objectsOf = ({ config, ...deployment }: ClusterSetup) =>
       clusterObjects(config, deployment).map((object) => JSON.stringify(object));
     const before = objectsOf(setupOf({}));
@@ -48,7 +49,10 @@ describe('backup.secondary', () => {
     expect(changed).toEqual([
       'ConfigMap/binnacle-config',
       'Job/binnacle-reconcile',
+      'Role/binnacle-backup',
       'CronJob/binnacle-secondary',
+      'Deployment/binnacle-bootstrap',
+      'Deployment/binnacle-bootstrap-secondary',
     ]);
   });
 
@@ -57,6 +61,18 @@ describe('backup.secondary', () => {
     const secretsOf = (object: object) => new Set(JSON.stringify(object).match(/(near|far)-\w+/g));
     expect(secretsOf(backupCronJob(setup))).toEqual(new Set(['near-login', 'near-key']));
     expect(secretsOf(secondaryCronJob(setup))).toEqual(new Set(['far-login', 'far-key']));
+    expect(secretsOf(bootstrapDeployment(setup))).toEqual(new Set(['near-login', 'near-key']));
+    expect(secretsOf(secondaryCheckDeployment(setup))).toEqual(new Set(['far-login', 'far-key']));
+  });
+
+  it.each<ClusterConfigInput>([
+    { backup: { startEmpty: true } },
+    { bootstrap: { from: { destination: { kind: 'backup' } } } },
+  ])('starts no pod for a check that does not apply: %j', (more) => {
+    const backup = { ...FIRST, secondary: { destination }, ...more.backup };
+    const objects = clusterObjects(clusterSchema.parse({ ...more, backup }), setupOf({}));
+    const names = objects.map(({ metadata }) => metadata.name);
+    expect(names).not.toContain('binnacle-bootstrap-secondary');
   });
 
   it('inherits the key and the compression unless it has its own', () => {
@@ -92,7 +108,10 @@ describe('backup.secondary', () => {
     const mounting = clusterObjects(claim.config, claim).filter((object) =>
       JSON.stringify(object).includes('"claimName":"far"'),
     );
-    expect(mounting.map(({ metadata }) => metadata.name)).toEqual(['binnacle-secondary']);
+    expect(mounting.map(({ metadata }) => metadata.name)).toEqual([
+      'binnacle-secondary',
+      'binnacle-bootstrap-secondary',
+    ]);
   });
 
   it('is unused by a local cluster', () => {

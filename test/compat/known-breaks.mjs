@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 
 const KNOWN_BREAKS = {
   '0.11.0': [
-    /^new permission: patch apps\/deployments\/scale \S+-bootstrap$/,
+    /^new permission: patch apps\/deployments\/scale \S+-bootstrap(-secondary)?$/,
     /^default of --bump-revision of util snapshot restore: was '0', is '1000000000'$/,
   ],
 };

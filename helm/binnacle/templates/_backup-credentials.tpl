@@ -1,7 +1,7 @@
 {{- /*
 How a pod gets the credentials of its destinations, as in infra/objects/cloud-credentials.ts.
 The result is JSON with env, envFrom, volumes, volumeMounts and labels.
-(list $ backup|secondary|archive|bootstrap|standby)
+(list $ backup|secondary|archive|bootstrap|bootstrap-secondary|standby)
 */}}
 {{- define "binnacle.cloudCredentials" -}}
 {{- $values := (index . 0).Values }}
@@ -9,7 +9,7 @@ The result is JSON with env, envFrom, volumes, volumeMounts and labels.
 {{- if $values.backup.enabled }}
 {{- $_ := set $destinations "backup" $values.backup.destination }}
 {{- end }}
-{{- if eq (index . 1) "secondary" }}
+{{- if hasSuffix "secondary" (index . 1) }}
 {{- $_ := set $destinations "backup" $values.backup.secondary.destination }}
 {{- end }}
 {{- if eq (index . 1) "bootstrap" }}

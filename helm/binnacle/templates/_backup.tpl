@@ -52,12 +52,12 @@ volumes.
 
 {{- /*
 The spec of a pod that reaches both the members and the backup destination.
-(list $ backup|secondary|archive|bootstrap ARGS)
+(list $ backup|secondary|archive|bootstrap|bootstrap-secondary ARGS)
 */}}
 {{- define "binnacle.backupPodSpec" -}}
 {{- $root := index . 0 }}
-{{- $isSecondary := eq (index . 1) "secondary" }}
-{{- $component := ternary "backup" (index . 1) $isSecondary }}
+{{- $isSecondary := hasSuffix "secondary" (index . 1) }}
+{{- $component := index . 1 | trimSuffix "-secondary" | replace "secondary" "backup" }}
 {{- $name := include "binnacle.fullname" $root }}
 {{- $backup := $root.Values.backup }}
 {{- $from := $root.Values.bootstrap.from }}
@@ -79,7 +79,7 @@ The spec of a pod that reaches both the members and the backup destination.
       "claim" (include "binnacle.backupClaim" $root)
       "key" $backup.encryption.secret) }}
 {{- end }}
-{{- if eq $component "bootstrap" }}
+{{- if eq (index . 1) "bootstrap" }}
 {{- $places = append $places (dict
       "name" "bootstrap"
       "path" "/bootstrap"

@@ -28,8 +28,11 @@ If the cluster has a new CA, then restart clients that read ca.crt only once, su
 {{- end }}
 {{- else if and .Release.IsInstall .Values.backup.enabled (not .Values.backup.startEmpty) }}
 
-If no volume has data and the destination has backups of this cluster, the members wait (Event BackupsFound).
+If no volume has data and a destination has backups of this cluster, the members wait (Event BackupsFound).
 Then run `kubectl binnacle restore -n {{ $ns }}`, or set backup.startEmpty.
+{{- if include "binnacle.hasSecondary" . }}
+If the Event names backup.secondary.destination, add --secondary to that command.
+{{- end }}
 {{- end }}
 {{- if include "binnacle.hasStandby" . }}
 

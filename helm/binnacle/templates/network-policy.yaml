@@ -83,7 +83,9 @@ metadata:
 spec:
   {{- toYaml $ownPods | nindent 2 }}
     matchExpressions:
-      - { key: app.kubernetes.io/component, operator: In, values: [backup, archive, bootstrap] }
+      - key: app.kubernetes.io/component
+        operator: In
+        values: [backup, archive, bootstrap, bootstrap-secondary]
   policyTypes: [Egress]
   egress:
     {{- include "binnacle.destinationRules" $destinations | nindent 4 }}

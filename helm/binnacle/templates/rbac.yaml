@@ -24,6 +24,10 @@ rules:
   {{- $bootstrap := printf "%s-bootstrap" $name }}
   {{- include "binnacle.rule" (list "apps" "deployments/scale" "patch" $bootstrap) | nindent 2 }}
   {{- end }}
+  {{- if and (eq $component "backup") (include "binnacle.hasSecondaryCheck" $) }}
+  {{- $check := printf "%s-bootstrap-secondary" $name }}
+  {{- include "binnacle.rule" (list "apps" "deployments/scale" "patch" $check) | nindent 2 }}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

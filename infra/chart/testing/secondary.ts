@@ -54,6 +54,11 @@ export const SECONDARY: readonly ClusterConfigInput[] = [
   both({ encryption: { secret: 'key' }, compression: 'zstd' }, { destination: claim('far') }),
   both({ destination: gcs({ credentialsSecret: 'near' }) }, { destination: azure() }),
   both({ destination: azure() }, { destination: azure(place) }),
+  both({ startEmpty: true }, { destination: claim('far') }),
+  {
+    ...both({}, { destination: azure() }),
+    bootstrap: { from: { destination: { kind: 'backup' } } },
+  },
   both({ enabled: false }, { destination: s3() }),
   both({}, { schedule: '@daily' }),
   {

@@ -1,5 +1,6 @@
 // `binnacle bootstrap`: the process of Deployment R-bootstrap, which restores bootstrap.from or
-// looks for a new cluster's backups, when the members request it.
+// looks for a new cluster's backups, when the members request it. With --secondary, it is the
+// process of R-bootstrap-secondary, which only looks for backups.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sourceEnvironment } from '../backup/destinations/credential-variables.ts';
 import { earlierDataAt } from '../backup/earlier-data.ts';
@@ -10,11 +11,14 @@ import {
   RecordStore,
   awaitsRestore,
   scaleBootstrap,
+  type BackupHold,
   type KitBackup,
   type KitBootstrap,
   type KitFile,
+  type SelectedKit,
 } from '../kubernetes/index.ts';
-import { kitFile } from './backup/cluster.ts';
+import { selectedKit } from './backup/cluster.ts';
+import { SECONDARY } from './backup/flags.ts';
 import { runRestore } from '../recovery/bootstrap-from/run-restore.ts';
 import { bootstrapSource } from '../recovery/bootstrap-from/source.ts';
 import { newCaAdvice } from '../recovery/in-place/new-ca.ts';
@@ -34,8 +38,14 @@ export const BOOTSTRAP = soleCommand({
   summary: 'Restore bootstrap.from, or look for backups, when a cluster on Kubernetes has no data',
   description: 'The chart and the Pulumi component run this in Deployment NAME-bootstrap.',
   examples: ['binnacle bootstrap'],
-  run: async () => {
-    const kit = await kitFile();
+  flags: [
+    {
+      ...SECONDARY,
+      usage: 'Look for backups at backup.secondary, in Deployment NAME-bootstrap-secondary.',
+    },
+  ],
+  run: async (_, flags) => {
+    const kit = await selectedKit(flags);
     if (kit === undefined)
       throw new UsageError(
         'binnacle bootstrap only runs in the pod that the kit creates: set bootstrap.from or backup.enabled in the chart values, the Pulumi component or cluster.yaml',
@@ -49,30 +59,43 @@ function print(line: string): void {
 }
 
 /** Runs until its pod is deleted. */
-async function serve(kit: KitFile): Promise<void> {
+async function serve(kit: SelectedKit): Promise<void> {
   // Process 1 ignores signals that it does not handle. An interrupted restore is safe to repeat.
   process.on('SIGTERM', () => process.exit(0));
   const api = KubernetesApi.forJob();
   const records = new RecordStore(api, { namespace: kit.namespace, statefulSet: kit.name });
   const events = kubernetesStatus(kit, print, api);
-  const { bootstrap: from, backup } = kit;
-  const task = from ? 'restore bootstrap.from' : 'check backup.destination for earlier backups';
+  const { backup, isSecondary } = kit;
+  const from = isSecondary ? undefined : kit.bootstrap;
+  const checks = kit.bootstrap === undefined && backup !== null;
+  const { unchecked } = checkOf(kit);
+  let hasChecked = false;
   let pauseMs = POLL_MS;
   for (;;) {
     try {
       const record = await records.read();
+      // The second pod's turn is about to come while the first destination is being checked.
+      const expectsRequest = record === undefined || record.hold === 'unchecked';
       if (from && record !== undefined && awaitsRestore(record)) {
         await events.emitEvent('Bootstrapped', await restore(kit, from));
-      } else if (!from && backup && record?.hold === 'unchecked') {
+      } else if (checks && record?.hold === unchecked) {
         await checkBackups(kit, backup, records);
-      } else if (record !== undefined || performance.now() > FIRST_REQUEST_MS) {
+        hasChecked = true;
+      } else if (checks && record?.hold === 'secondary-unchecked') {
+        // Repeated, because that Deployment may be scaling itself down at the same moment.
+        if (hasChecked) await scaleBootstrap(api, { ...kit, isSecondary: true }, 1);
+        // An earlier pod may have had other settings, such as before the second became the first.
+        else await replaceHold(records, 'secondary-unchecked', 'unchecked');
+      } else if (!expectsRequest || performance.now() > FIRST_REQUEST_MS) {
         print('the members have no request; scaling to zero until they have one');
         await scaleBootstrap(api, kit, 0);
       }
       pauseMs = POLL_MS;
     } catch (error) {
       pauseMs = Math.min(2 * pauseMs, LONGEST_RETRY_MS);
-      const message = `failed to ${task}: ${messageOf(error)}`;
+      const message = from
+        ? `failed to restore bootstrap.from: ${messageOf(error)}`
+        : checkFailure(kit, error);
       print(`${message}; retrying in ${pauseMs / 1000} s`);
       await events.emitEvent('BootstrapFailed', message);
     }
@@ -80,11 +103,51 @@ async function serve(kit: KitFile): Promise<void> {
   }
 }
 
-async function checkBackups(kit: KitFile, backup: KitBackup, records: RecordStore): Promise<void> {
-  const found = await earlierDataAt(kitDestination(backup), kit);
-  print(found ? `${found}, so the cluster will not start empty` : 'there are no earlier backups');
-  const hold = found === undefined ? undefined : 'backups';
-  await records.update((newest) => (newest.hold === 'unchecked' ? { ...newest, hold } : undefined));
+/** The holds before and after this pod's check. */
+function checkOf({ isSecondary, secondaryBackup }: SelectedKit) {
+  if (isSecondary)
+    return {
+      unchecked: 'secondary-unchecked',
+      found: 'secondary-backups',
+      none: undefined,
+    } as const;
+  const none = secondaryBackup && 'secondary-unchecked';
+  return { unchecked: 'unchecked', found: 'backups', none } as const;
+}
+
+async function checkBackups(
+  kit: SelectedKit,
+  backup: KitBackup,
+  records: RecordStore,
+): Promise<void> {
+  const data = await earlierDataAt(kitDestination(backup), kit);
+  print(
+    data
+      ? `${data}, so the cluster will not start empty`
+      : `${settingOf(kit)} has no earlier backups`,
+  );
+  const { unchecked, found, none } = checkOf(kit);
+  await replaceHold(records, unchecked, data === undefined ? none : found);
+}
+
+async function replaceHold(
+  records: RecordStore,
+  seen: BackupHold,
+  hold: BackupHold | undefined,
+): Promise<void> {
+  await records.update((newest) => (newest.hold === seen ? { ...newest, hold } : undefined));
+}
+
+const settingOf = ({ isSecondary }: SelectedKit): string =>
+  isSecondary ? 'backup.secondary.destination' : 'backup.destination';
+
+/** kubernetes/pod-problems.ts finds the pod that failed by the start of this text. */
+function checkFailure(kit: SelectedKit, error: unknown): string {
+  const ifLost =
+    kit.secondaryBackup && !kit.isSecondary
+      ? 'If it is lost, run `kubectl binnacle restore --secondary`. '
+      : '';
+  return `failed to check ${settingOf(kit)} for earlier backups: ${messageOf(error)}. ${ifLost}To start empty without the check, set backup.startEmpty`;
 }
 
 /** @returns what was restored, for the Event */

@@ -191,12 +191,13 @@ export const backup = section({
   waitForRestore: flag()
     .default(false)
     .describe(
-      'Make a new installation wait for a restore before serving clients, even if its destination has no backups of its name. Has no effect on an existing cluster.',
+      'Make a new installation wait for a restore before serving clients, even if its destinations have no backups of its name. Has no effect on an existing cluster.',
     ),
   startEmpty: flag()
+    .meta(structural)
     .default(false)
     .describe(
-      'Let a new cluster start empty although the destination has backups of its name, or cannot be checked for them. Unset it once the cluster runs.',
+      'Let a new cluster start empty although a destination has backups of its name, or cannot be checked for them. Unset it once the cluster runs.',
     ),
   maxAgeHours: maxAgeHours
     .default(26)

@@ -116,6 +116,10 @@ export const hasBootstrap = ({ bootstrap }: Pick<ClusterConfig, 'bootstrap'>): b
 export const hasBootstrapPod = (config: Pick<ClusterConfig, 'backup' | 'bootstrap'>): boolean =>
   config.backup.enabled || hasBootstrap(config);
 
+/** Whether a new cluster waits until a pod has checked backup.secondary for its backups. */
+export const hasSecondaryCheck = (config: Pick<ClusterConfig, 'backup' | 'bootstrap'>): boolean =>
+  hasSecondary(config.backup) && !config.backup.startEmpty && !hasBootstrap(config);
+
 /**
  * The claim that only the bootstrap pod mounts; '' for none. A pod must not mount one claim as two
  * volumes.

@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import { formatId, parseId, type ClusterId, type StandbyState } from '../base/index.ts';
 import type { KubernetesApi, ObjectName } from './api.ts';
+import { isBackupHold, type BackupHold } from './bootstrap-deployment.ts';
 import { isKubernetesError } from './errors.ts';
 import { CONFIG_MAPS, STATEFUL_SETS } from './resources.ts';
 import { commonMetadataOf, runTimeMetadata } from './run-time-objects.ts';
@@ -41,10 +42,10 @@ export interface ClusterRecord extends DataMark {
   /** A person asked for that restore. Otherwise it only assumes that no volume has data. */
   readonly isRestoreConfirmed?: true;
   /**
-   * Why the first member does not bootstrap yet: the destination has not been checked for backups of
+   * Why the first member does not bootstrap yet: a destination has not been checked for backups of
    * the cluster's name, or has some. Only while the state is `founding`.
    */
-  readonly hold?: 'unchecked' | 'backups' | undefined;
+  readonly hold?: BackupHold | undefined;
   /** Absent unless the cluster has used the `standby` settings. */
   readonly standby?: StandbyState;
 }
@@ -181,7 +182,7 @@ export function awaitsRestore({ generation, placeholderGeneration }: ClusterReco
 
 /** Whether the cluster serves no clients until someone restores a backup. */
 export const needsRestore = (record: ClusterRecord): boolean =>
-  awaitsRestore(record) || record.hold === 'backups';
+  awaitsRestore(record) || record.hold === 'backups' || record.hold === 'secondary-backups';
 
 /**
  * A state in which the pod `firstPod` bootstraps a placeholder. Its generation exceeds all earlier
@@ -281,7 +282,7 @@ export function parseRecord(object: ConfigMap, title: string): ClusterRecord {
     givenUp: givenUp.flatMap((one) => markFrom(one) ?? []),
     ...(typeof placeholderGeneration === 'number' && { placeholderGeneration }),
     ...(parsed['isRestoreConfirmed'] === true && { isRestoreConfirmed: true }),
-    ...(state === 'founding' && (hold === 'unchecked' || hold === 'backups') && { hold }),
+    ...(state === 'founding' && isBackupHold(hold) && { hold }),
     ...(standby && { standby }),
   };
 }

@@ -29,8 +29,8 @@ export const MEMBERSHIP_EVENTS = {
     `If the StatefulSet was scaled down, scale it back up. Otherwise [restore a backup](${RECOVERY}), or delete the ConfigMap \`<name>-cluster\` to abandon the data.`,
   ),
   BackupsFound: warning(
-    'No member has data, and `backup.destination` has backups of the cluster, so it will not start empty.',
-    `[Restore a backup](${RECOVERY}), or set \`backup.startEmpty\`.`,
+    'No member has data, and `backup.destination` or `backup.secondary` has backups of the cluster, so it will not start empty.',
+    `[Restore a backup](${RECOVERY}) with the command in the message, or set \`backup.startEmpty\`.`,
   ),
   CopiedData: warning(
     'The volume was copied from a cluster with another name or namespace. The member does not start or contact any peer.',
@@ -173,7 +173,7 @@ export const BACKUP_EVENTS = {
   BackupVerified: normal('A backup was verified by restoring it into a temporary member.'),
   BootstrapFailed: warning(
     'The restore of `bootstrap.from`, or the check of a new cluster for earlier backups, failed and will be retried. The cluster does not serve clients until it succeeds.',
-    'Check the log of the Deployment `<name>-bootstrap`, then correct `bootstrap.from`, `backup.destination` or the access to them. `backup.startEmpty` skips the check.',
+    'Check the log of the Deployment `<name>-bootstrap` or `<name>-bootstrap-secondary`, then correct the setting that the message names, or the access to that destination. `backup.startEmpty` skips the check.',
   ),
   BootstrapRequested: normal(
     'No volume has data, so the members requested the restore of `bootstrap.from`.',

@@ -93,6 +93,16 @@ test('a failed bootstrap is reported for the pod that is retrying it', () => {
   expect(shown(retrying, failed('store', 20))).toMatch(/wrong key\n.*deployment\/store-bootstrap/);
   expect(shown(retrying, failed('store', 5))).toBe('');
   expect(shown(retrying, failed('another', 20))).toBe('');
+
+  const second = { ...labels, 'app.kubernetes.io/component': 'bootstrap-secondary' };
+  const checking = { ...retrying, metadata: { ...metadata, labels: second } };
+  const denied = {
+    ...failed('store', 20),
+    message: 'failed to check backup.secondary.destination',
+  };
+  expect(shown(checking, denied)).toContain('deployment/store-bootstrap-secondary');
+  expect(shown(retrying, denied)).toBe('');
+  expect(shown(checking, failed('store', 20))).toBe('');
 });
 
 test('a pod that no scheduler considers is reported with the name of its scheduler', () => {

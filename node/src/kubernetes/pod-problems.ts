@@ -209,7 +209,7 @@ function failedMount(
 }
 
 /**
- * The bootstrap pod keeps running while it retries, and reports each failure in an Event of the
+ * A bootstrap pod keeps running while it retries, and reports each failure in an Event of the
  * StatefulSet.
  */
 function failedBootstrap(
@@ -217,12 +217,16 @@ function failedBootstrap(
   events: readonly WorkloadEvent[],
   kubectl: string,
 ): Found {
-  if (labels['app.kubernetes.io/component'] !== 'bootstrap') return undefined;
+  const component = labels['app.kubernetes.io/component'];
+  const isSecondary = component === 'bootstrap-secondary';
+  if (component !== 'bootstrap' && !isSecondary) return undefined;
   const cluster = labels['app.kubernetes.io/instance'] ?? '';
   const event = events
     .filter(
-      ({ reason, involvedObject }) =>
-        reason === 'BootstrapFailed' && involvedObject.name === cluster,
+      ({ reason, involvedObject, message = '' }) =>
+        reason === 'BootstrapFailed' &&
+        involvedObject.name === cluster &&
+        message.startsWith('failed to check backup.secondary') === isSecondary,
     )
     .sort((a, b) => timeOf(a.lastTimestamp) - timeOf(b.lastTimestamp))
     .at(-1);
@@ -231,7 +235,7 @@ function failedBootstrap(
   return {
     reason: 'BootstrapFailed',
     detail: event.message ?? '',
-    fix: `Fix the cause, or correct bootstrap.from or backup.destination. It is retried automatically; see \`${kubectl} logs deployment/${bootstrapName(cluster)}\`.`,
+    fix: `Fix the cause, or correct ${isSecondary ? 'backup.secondary.destination' : 'bootstrap.from or backup.destination'}. It is retried automatically; see \`${kubectl} logs deployment/${bootstrapName(cluster, isSecondary)}\`.`,
   };
 }
 

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
+import { BACKUP_HOLDS, type BackupHold } from '../kubernetes/index.ts';
 import { withStandby } from './decide-standby.ts';
 import { decide } from './decide.ts';
 import type { Situation } from './situation.ts';
 import { codeOf, decided, everySituation, record, situation } from './testing/situations.ts';
 
 const checked = (more: Partial<Situation>) => decided({ checksBackups: true, ...more });
-const held = (hold: 'unchecked' | 'backups') => record({ state: 'founding', hold });
+const held = (hold: BackupHold) => record({ state: 'founding', hold });
 
 test('a new cluster bootstraps only after the check has found no backups', () => {
   expect(checked({ record: undefined })).toBe('check-backups');
@@ -16,7 +17,19 @@ test('a new cluster bootstraps only after the check has found no backups', () =>
   expect(checked({ record: record({ state: 'founding' }) })).toBe('create');
 });
 
-test.each(['unchecked', 'backups'] as const)('a setting ends the hold: %s', (hold) => {
+test.each([
+  ['unchecked', 'CheckingBackups', /once backup\.destination .*deployment\/b-bootstrap`/],
+  ['secondary-unchecked', 'CheckingBackups', /secondary\.destination .*b-bootstrap-secondary`/],
+  ['backups', 'BackupsFound', /but backup\.destination has .*`kubectl binnacle restore`/],
+  ['secondary-backups', 'BackupsFound', /secondary\.destination has .*restore --secondary`\./],
+] as const)('the hold names its destination and the next step: %s', (hold, code, reason) => {
+  expect(decide(situation({ checksBackups: true, record: held(hold) }))).toMatchObject({
+    code,
+    reason: expect.stringMatching(reason) as string,
+  });
+});
+
+test.each(BACKUP_HOLDS)('a setting ends the hold: %s', (hold) => {
   expect(checked({ record: held(hold), checksBackups: false })).toBe('create');
   expect(checked({ record: held(hold), bootstrapMembers: 3 })).toBe('bootstrap');
 });

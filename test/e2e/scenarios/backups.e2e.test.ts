@@ -7,7 +7,7 @@ import type { Namespace } from '../cluster/namespace.ts';
 import { createBackupSecret } from '../cluster/s3.ts';
 import { attempt, LIMIT_MS, until } from '../commands.ts';
 import { scenario } from '../scenario.ts';
-import { loseVolumes, signalMember } from '../store/faults.ts';
+import { ALL_MEMBERS, loseVolumes, signalMember } from '../store/faults.ts';
 import {
   archiveInS3,
   archiveStatus,
@@ -18,8 +18,6 @@ import {
   untilArchived,
   type Backup,
 } from '../store/operations.ts';
-
-const ALL_MEMBERS = ['binnacle-0', 'binnacle-1', 'binnacle-2'];
 
 scenario(
   'restore an older backup from S3, also after a total loss',

@@ -13,6 +13,7 @@ import { until } from '../commands.ts';
 import type { Config } from '../installers/installer.ts';
 import { Pulumi } from '../installers/pulumi.ts';
 import { scenario } from '../scenario.ts';
+import { ALL_MEMBERS, loseVolumes } from '../store/faults.ts';
 import { backupStatus, REVISION_BUMP, untilArchived, type Backup } from '../store/operations.ts';
 import type { Store } from '../store/store.ts';
 
@@ -70,6 +71,26 @@ scenario(
     assert.deepEqual(await keysOf(db, last.revision), keys);
   },
 );
+
+scenario('wait for backups that only the second destination has', { all: ['helm'] }, async (db) => {
+  const { namespace } = db;
+  const nearby = await startStore(db, 'nearby');
+  const offsite = await startStore(db, 'offsite', 'eu-north-1');
+  await createSecrets(db, nearby, offsite);
+  const { backup = {} } = settingsOn('secondary-backups', nearby, offsite);
+  // Without the archive, the first destination stays empty.
+  await db.install({ backup: { ...backup, continuous: false } });
+  await db.plugin('backup', '--secondary');
+  const last = await lastSecondary(db);
+  await db.step('lose the cluster, and restore', { disruption: 'outage' }, async () => {
+    await loseVolumes(db, ALL_MEMBERS);
+    const seen = Math.max(...db.acknowledged);
+    await namespace.run('delete', 'configmap', 'binnacle-cluster');
+    await namespace.untilEvent('BackupsFound', 'kubectl binnacle restore --secondary');
+    await db.plugin('restore', '--secondary', '--yes');
+    db.expectRestored({ from: last.revision, to: seen });
+  });
+});
 
 async function startStore(db: Store, bucket: string, region?: string): Promise<S3Server> {
   const directory = join(db.namespace.directory, bucket);

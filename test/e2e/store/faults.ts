@@ -4,6 +4,8 @@ import type { Pod } from '../cluster/kubectl.ts';
 import { succeed } from '../commands.ts';
 import type { Store } from './store.ts';
 
+export const ALL_MEMBERS = ['binnacle-0', 'binnacle-1', 'binnacle-2'];
+
 export async function signalMember(
   { metadata, spec }: Pod,
   signal: 'KILL' | 'STOP' | 'CONT',

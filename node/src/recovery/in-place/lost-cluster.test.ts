@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { placeholderRecord, type ClusterRecord } from '../../kubernetes/index.ts';
+import { BACKUP_HOLDS, placeholderRecord, type ClusterRecord } from '../../kubernetes/index.ts';
 import { bumpAfterLoss, lostClusterOf, type PodState } from './lost-cluster.ts';
 
 const waiting = placeholderRecord(undefined, 'b-0', new Date(0));
@@ -28,7 +28,8 @@ test('a new cluster that waits beside its backups can be restored', () => {
   const { placeholderGeneration: _, ...founding } = waiting;
   const pods = [{ name: 'b-0', state: 'empty' } as const];
   expect(lostClusterOf(founding, pods)).toBeUndefined();
-  expect(lostClusterOf({ ...founding, hold: 'backups' }, pods)?.needsBootstrap).toBe(true);
+  for (const hold of BACKUP_HOLDS)
+    expect(lostClusterOf({ ...founding, hold }, pods)?.needsBootstrap).toBe(true);
 });
 
 test('a running placeholder is reused, and a lost one is bootstrapped again', () => {
