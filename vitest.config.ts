@@ -55,6 +55,7 @@ export const FULL_RUN_FILES = [
   'test/integration/migration/flags',
   'test/integration/pods/certificates',
   'test/integration/pods/orders',
+  'test/integration/pods/reverted-volumes',
   'test/integration/pods/space',
   'test/integration/process/tools',
   'test/integration/standby-clients/credentials',

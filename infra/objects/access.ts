@@ -2,6 +2,7 @@
 // restricted by resource name where Kubernetes allows it.
 import { providedSecrets } from '../../node/src/cluster-config/provided-secrets.ts';
 import { issuedSecretName, reissuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
+import { progressSecret } from '../../node/src/kubernetes/progress-secret.ts';
 import { trialPodName } from '../../node/src/kubernetes/rollout-fields.ts';
 import { SPARE_ORDINAL, claimOfPod } from '../../node/src/kubernetes/volume-marks.ts';
 import { clientEntries, hasClients } from '../../node/src/cluster-config/clients.ts';
@@ -40,8 +41,8 @@ const ordinals = Array.from({ length: SPARE_ORDINAL + 1 }, (_, ordinal) => ordin
 
 /**
  * Members look up their peers' addresses and zones, check whether their volume is being replaced,
- * and maintain the cluster state ConfigMap. They must not be able to change a pod template, which
- * would give them every Secret of the namespace.
+ * and record the cluster's state and progress. They must not be able to change a pod template or
+ * create a Secret, which would give them every Secret or ServiceAccount of the namespace.
  */
 function memberRules(setup: ClusterSetup): PolicyRule[] {
   const { statefulSet, record, status } = namesOf(setup);
@@ -54,6 +55,7 @@ function memberRules(setup: ClusterSetup): PolicyRule[] {
     rule('', 'configmaps', ['create']),
     rule('', 'configmaps', ['get', 'update'], [record]),
     rule('', 'configmaps', ['get'], [status]),
+    rule('', 'secrets', ['get', 'update'], [progressSecret(statefulSet)]),
     EVENTS,
   ];
 }

@@ -445,8 +445,12 @@ describe('rights', () => {
           expect(['["create"]', '["list"]', '["list","watch"]']).toContain(JSON.stringify(verbs));
   });
 
-  it('to Secrets belong only to the reconcile Job, which cannot change those of the user', () => {
-    expect(JSON.stringify(rulesOf({ backup: S3 }, ''))).not.toContain('secrets');
+  it('to certificates belong only to the reconcile Job, which cannot change those of the user', () => {
+    expect(
+      rulesOf({ backup: S3 }, '').filter((one) => JSON.stringify(one).includes('secrets')),
+    ).toEqual([
+      { resources: ['secrets'], resourceNames: ['binnacle-progress'], verbs: ['get', 'update'] },
+    ]);
     expect(JSON.stringify(rulesOf({ backup: S3 }, '-backup'))).not.toContain('secrets');
     const provided = { serverSecret: 'mine', peerSecret: 'p', clientSecret: 'c' };
     const secrets = rulesOf({ tls: { issuer: 'provided', provided } }, '-reconcile').filter(

@@ -174,6 +174,7 @@ export class TestStatefulSet {
 
   async begin(replicas: number): Promise<void> {
     await this.api.start();
+    this.putProgress({});
     await this.scale(replicas);
   }
 
@@ -207,6 +208,17 @@ export class TestStatefulSet {
       metadata: { name: `${NAME}-cluster` },
       data,
     } as never); // the fake stores any object
+  }
+
+  /** Without data, the Secret is as the reconciler creates it. */
+  putProgress(data: Readonly<Record<string, string>>): void {
+    const secret = { metadata: { name: `${NAME}-progress` }, data };
+    this.api.put(`/api/v1/namespaces/${this.namespace}/secrets`, secret as never); // as above
+  }
+
+  get progress(): Record<string, string> {
+    const secret = this.api.peek('secrets', this.namespace, `${NAME}-progress`);
+    return secret?.['data'] as Record<string, string>; // members write it
   }
 
   get record(): Record<string, unknown> | undefined {

@@ -29,6 +29,7 @@ Kubernetes allows it.
 {{ include "binnacle.rule" (list "" "configmaps" "create") }}
 {{ include "binnacle.rule" (list "" "configmaps" "get update" (printf "%s-cluster" $name)) }}
 {{ include "binnacle.rule" (list "" "configmaps" "get" (printf "%s-status" $name)) }}
+{{ include "binnacle.rule" (list "" "secrets" "get update" (printf "%s-progress" $name)) }}
 {{ include "binnacle.rule" (list "" "events" "create patch") }}
 {{- end }}
 

@@ -60,6 +60,14 @@ export const MEMBERSHIP_EVENTS = {
     'A backup was restored automatically although this volume had data, which may be newer. The member keeps it, and does not start.',
     'Choose which data to keep, as the message describes.',
   ),
+  OlderData: warning(
+    'The volume lacks writes that the cluster had, and no member with newer data is running.',
+    'Start the other members. If their data is lost, run `kubectl binnacle recover --force`.',
+  ),
+  VolumesReverted: warning(
+    'Older copies of all volumes were put back. The cluster continues from the newest, with its last users and a raised revision.',
+    'Nothing, if that was intended. Otherwise, restore a backup.',
+  ),
   NobodyToJoin: warning(
     'The member must rejoin the cluster, but there is no member to join. Its own data is untouched.',
     `Run \`kubectl binnacle recover\` or restore a backup, as the message advises. See [Recover a cluster](${RECOVERY}).`,

@@ -17,6 +17,7 @@ export * from './kit-destination.ts';
 export type * from './kit-file.ts';
 export * from './placement-labels.ts';
 export * from './pod-problems.ts';
+export * from './progress-secret.ts';
 export { parseQuantity } from './quantity.ts';
 export * from './resources.ts';
 export * from './member-pods.ts';

@@ -6,7 +6,12 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { parseId, present } from '../base/index.ts';
 import { withRequest, type RestoreRequest } from '../kubernetes/index.ts';
-import { dataPaths, forceNewClusterOffline, stageRestore } from '../server/index.ts';
+import {
+  dataPaths,
+  forceNewClusterOffline,
+  stageRestore,
+  type KnownProgress,
+} from '../server/index.ts';
 import type { JoinDeps } from './join.ts';
 
 /**
@@ -18,10 +23,11 @@ import type { JoinDeps } from './join.ts';
 export async function stageAdoption(
   { config, world, logger, records }: JoinDeps,
   generation: number,
+  known: KnownProgress | undefined,
 ): Promise<void> {
   logger.warn('adopting the copied data as a new cluster', { generation });
   const paths = dataPaths(config);
-  await forceNewClusterOffline({ world, logger }, config);
+  await forceNewClusterOffline({ world, logger }, config, known);
   const whole = createHash('sha256');
   for await (const chunk of asSnapshot(paths.database)) whole.update(chunk);
   const staged = await stageRestore({ world, logger }, config.dataDir, asSnapshot(paths.database), {

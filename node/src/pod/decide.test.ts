@@ -284,7 +284,6 @@ describe('a pending request', () => {
     expect(decide(situation({ disk, record: ordered() }))).toEqual({
       kind: 'recover',
       generation: 2,
-      memberId: 0x10n,
     });
     const others: Partial<Situation>[] = [
       { disk, ordinal: 1, record: ordered() },

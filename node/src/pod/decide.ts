@@ -145,7 +145,7 @@ function withPendingRequest(
       `${name} is about to become the only member, as requested by binnacle recover; waiting in case a leader on ${namesOf(unreachable)} cancels the request`,
     );
   }
-  return { kind: 'recover', generation: record.order.generation, memberId: disk.memberId };
+  return { kind: 'recover', generation: record.order.generation };
 }
 
 /** The data predates a restore or recovery. */

@@ -7,6 +7,7 @@ import { MemoryDisk } from '../base/testing/memory-disk.ts';
 import { KubernetesApi, RecordStore, withRequest } from '../kubernetes/index.ts';
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { realWorld } from '../platform/index.ts';
+import { ProgressStore } from './progress-store.ts';
 import { Discovery, type DiscoveryDeps } from './discovery.ts';
 import { podsOf } from './pods.ts';
 import { CLUSTER, record } from './testing/situations.ts';
@@ -45,6 +46,7 @@ beforeEach(async () => {
     api,
     pods,
     records,
+    progress: new ProgressStore(api, pods),
     logger: SILENT_LOGGER,
     certificates: {},
     config: { dataDir: '/data', walDir: '' },

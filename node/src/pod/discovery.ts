@@ -1,5 +1,5 @@
 // Observes, decides and acts in a loop until the member can start (see decide.ts).
-import { codeOf, formatId, isEtcdError, type MemberId, messageOf, pause } from '../base/index.ts';
+import { codeOf, formatId, isEtcdError, messageOf, pause } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import {
   isUnrecorded,
@@ -12,7 +12,9 @@ import {
   dataPaths,
   divergenceIn,
   forceNewClusterOffline,
+  surveyDisk,
   type Certificates,
+  type DiskSurvey,
 } from '../server/index.ts';
 import { stageAdoption } from './adoption.ts';
 import type { StatusReporter } from './status-reporter.ts';
@@ -25,9 +27,21 @@ import { prepareBootstrap, prepareJoin, type StartPlan, type JoinDeps } from './
 import { foreignVolume } from './foreign-volume.ts';
 import { gather } from './gather.ts';
 import { checkOwnCertificates, ownCertificates } from './own-certificates.ts';
-import { refuse, type ClaimState, type Decision, type Situation } from './situation.ts';
+import {
+  decideOnOlderData,
+  olderDataIn,
+  requestRecovery,
+  type OlderData,
+} from './reverted-data.ts';
+import {
+  refuse,
+  type ClaimState,
+  type Decision,
+  type LogEnd,
+  type Situation,
+} from './situation.ts';
 import { createStandby, withStandby } from './decide-standby.ts';
-import { surveyVolume } from './volume-survey.ts';
+import { describeVolume } from './volume-survey.ts';
 
 const RETRY_MS = 400;
 
@@ -46,7 +60,9 @@ export class Discovery {
   claim: ClaimState | undefined;
   /** The last attempt found a certificate that the pod cannot join with. */
   awaitsCertificate = false;
-  private surveyed: Promise<object> | undefined;
+  /** Set while the pod waits for a member with newer data. */
+  older: LogEnd | undefined;
+  private surveyed: Promise<DiskSurvey> | undefined;
   /** The members recorded in the volume's data, read once. */
   private members: Promise<ClusterMember[]> | undefined;
   /** When discovery started or the latest restore or recovery request was first seen. */
@@ -72,17 +88,19 @@ export class Discovery {
     return undefined;
   }
 
-  /**
-   * Describes the volume's data, or returns undefined if there is none. Cached, because nothing
-   * writes to the volume during discovery.
-   */
+  /** Describes the volume's data, or returns undefined if there is none. */
   survey(): Promise<object> | undefined {
     const { disk } = this;
     if (disk?.kind !== 'data') return undefined;
-    this.surveyed ??= this.originOf(disk).then(async (copiedFrom) => ({
-      ...(await surveyVolume(this.deps, this.deps.config.dataDir, disk)),
+    return this.originOf(disk).then(async (copiedFrom) => ({
+      ...describeVolume(await this.surveyDisk(), disk),
       copiedFrom,
     }));
+  }
+
+  /** Cached, because nothing writes to the volume during discovery. */
+  private surveyDisk(): Promise<DiskSurvey> {
+    this.surveyed ??= surveyDisk(this.deps, this.deps.config.dataDir);
     this.surveyed.catch(() => (this.surveyed = undefined));
     return this.surveyed;
   }
@@ -119,7 +137,8 @@ export class Discovery {
     disk: DiskState,
   ): Promise<StartPlan | 'follow' | undefined> {
     const { reporter, config, logger } = this.deps;
-    const decision = await this.withCertificates(situation, await this.decideOn(situation));
+    const byData = await this.withProgress(situation, await this.decideOn(situation));
+    const decision = await this.withCertificates(situation, byData);
     this.claim = ['wait', 'refuse'].includes(decision.kind) ? situation.claim : undefined;
     switch (decision.kind) {
       case 'wait':
@@ -138,6 +157,9 @@ export class Discovery {
       case 'check-backups':
         await requestBackupCheck(this.deps, situation.name);
         return undefined;
+      case 'request-recovery':
+        if (disk.kind === 'data') await requestRecovery(this.deps, situation, disk);
+        return undefined;
       case 'create-standby':
         await createStandby(this.deps, situation.name);
         return undefined;
@@ -154,10 +176,7 @@ export class Discovery {
         this.members = undefined;
         return undefined; // the next attempt finds the restored data
       case 'recover':
-        if (disk.kind !== 'data' || (await this.originOf(disk)) === undefined)
-          return this.recover(decision.generation, decision.memberId);
-        await stageAdoption(this.deps, decision.generation);
-        return undefined; // the next attempt restores the staged data
+        return disk.kind === 'data' ? this.recover(disk, decision.generation) : undefined;
       case 'resume':
         logger.info('resuming from existing data on the volume', {
           'member-id': disk.kind === 'data' ? formatId(disk.memberId) : '',
@@ -189,6 +208,21 @@ export class Discovery {
     if (record !== undefined && isUnrecorded(record, disk)) return decision;
     const foreign = foreignVolume(this.deps.pods, disk.memberId, await this.membersOf(disk));
     return foreign === undefined ? decision : { kind: 'refuse', ...foreign };
+  }
+
+  private async withProgress(situation: Situation, decision: Decision): Promise<Decision> {
+    const older = decision.kind === 'resume' ? await this.olderData(situation) : undefined;
+    const next = older ? decideOnOlderData(situation, older) : decision;
+    this.older = next.kind === 'resume' ? undefined : older?.log;
+    return next;
+  }
+
+  private async olderData(situation: Situation): Promise<OlderData | undefined> {
+    const { disk, progress } = situation;
+    if (disk.kind !== 'data' || !progress || !isSameData(progress, disk)) return undefined;
+    // Damaged data may be the current copy. The member reports the damage, and repairs it.
+    const survey = await this.surveyDisk().catch(() => undefined);
+    return survey && olderDataIn(survey, progress);
   }
 
   private async withCertificates(situation: Situation, decision: Decision): Promise<Decision> {
@@ -229,11 +263,16 @@ export class Discovery {
    * having left first: if the request is canceled meanwhile, the data no longer belongs to a
    * cluster member.
    */
-  private async recover(generation: number, memberId: MemberId): Promise<StartPlan> {
-    const { config, world, logger, volume } = this.deps;
+  private async recover(disk: Data, generation: number): Promise<StartPlan | undefined> {
+    const { config, world, logger, volume, progress } = this.deps;
+    const known = await progress.knownAfter(disk);
+    if ((await this.originOf(disk)) !== undefined) {
+      await stageAdoption(this.deps, generation, known);
+      return undefined; // the next attempt restores the staged data
+    }
     logger.warn('continuing as the only member, as requested by binnacle recover', { generation });
-    await volume.markLeft(memberId);
-    await forceNewClusterOffline({ world, logger }, config);
+    await volume.markLeft(disk.memberId);
+    await forceNewClusterOffline({ world, logger }, config, known);
     await volume.setGeneration(generation);
     return { config, bootstrapPlan: undefined, isUnrecorded: true };
   }

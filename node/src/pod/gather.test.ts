@@ -5,6 +5,7 @@ import { FakeClock } from '../base/testing/fake-clock.ts';
 import { KubernetesApi, KubernetesError, RecordStore } from '../kubernetes/index.ts';
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { realWorld } from '../platform/index.ts';
+import { ProgressStore } from './progress-store.ts';
 import { gather, type GatherDeps } from './gather.ts';
 import { podsOf } from './pods.ts';
 import type { PeerReport } from './situation.ts';
@@ -41,6 +42,7 @@ function look(disk = data(), peers: PeerReport[] = []): ReturnType<typeof gather
     api,
     pods,
     records: new RecordStore(api, pods),
+    progress: new ProgressStore(api, pods),
     client: { survey, stateOf: async () => SILENT },
     logger: SILENT_LOGGER,
     world: { ...realWorld(), clock },

@@ -12,7 +12,8 @@ import {
 import type { DiskState, Volume } from './disk.ts';
 import type { PeerClient } from './peer-client.ts';
 import type { Pods } from './pods.ts';
-import type { PeerReport, Situation } from './situation.ts';
+import type { ProgressStore } from './progress-store.ts';
+import { runsOn, type PeerReport, type Situation } from './situation.ts';
 import { wantedMembers, type Scale } from './stateful-set.ts';
 import { hasUnusedVolume } from './unused-volume.ts';
 
@@ -26,6 +27,7 @@ export interface GatherDeps {
   readonly pods: Pods;
   readonly volume: Volume;
   readonly records: RecordStore;
+  readonly progress: ProgressStore;
   readonly client: PeerClient;
 }
 
@@ -41,7 +43,7 @@ export interface Gathered {
  * Error if the cluster state ConfigMap is invalid
  */
 export async function gather(
-  { world, logger, api, pods, volume, records, client }: GatherDeps,
+  { world, logger, api, pods, volume, records, progress, client }: GatherDeps,
   disk: DiskState,
   sinceMs: number,
 ): Promise<Gathered> {
@@ -79,8 +81,10 @@ export async function gather(
       isRetiring: isRetiring(own),
       isOutdated: storageGenerationOf(own) < storageGeneration,
     };
+    const seen = { ...place, replicas, record, peers, bootstrapMembers, checksBackups, claim };
+    const isFirst = disk.kind === 'data' && !peers.some(({ state }) => runsOn(state, disk));
     return {
-      situation: { ...place, replicas, record, peers, bootstrapMembers, checksBackups, claim },
+      situation: { ...seen, progress: isFirst ? await progress.read() : undefined },
       wanted,
     };
   } catch (error) {

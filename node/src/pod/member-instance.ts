@@ -13,6 +13,7 @@ import type { DiscoveryDeps } from './discovery.ts';
 import { recordBootstrapped, type StartPlan } from './join.ts';
 import { prepareShutdown } from './shutdown.ts';
 import { memberEndpoints } from './member-routes.ts';
+import { ProgressRecorder } from './progress-recorder.ts';
 import { becomeVoter } from './promotion.ts';
 import { MembershipSync } from './membership-sync.ts';
 import { type DataMark, isAbandoned, isUnrecorded } from '../kubernetes/index.ts';
@@ -38,6 +39,7 @@ export class MemberInstance {
   private readonly deps: MemberInstanceDeps;
   private readonly running: RunningMember;
   private readonly membershipSync: MembershipSync;
+  private readonly recorder: ProgressRecorder;
   private readonly stopping: AbortController;
   private readonly isRemoved: () => boolean;
 
@@ -53,6 +55,7 @@ export class MemberInstance {
     this.data = { clusterId: running.member.membership.clusterId, generation };
     this.stopping = stopping;
     this.isRemoved = isRemoved;
+    this.recorder = new ProgressRecorder(running, this.data, deps.progress, deps.logger);
     this.membershipSync = new MembershipSync({
       ...deps,
       member: running.member,
@@ -141,6 +144,7 @@ export class MemberInstance {
     if (wasReady) await pause(this.deps.world.clock, ENDPOINTS_MS);
     // Move clients to other members first, so that they do not notice the leadership transfer.
     if (member.membership.voters().length > 1) await this.running.closeToClients(CLIENT_DRAIN_MS);
+    await this.recorder.recordLast();
     await prepareShutdown({
       ...this.deps,
       member,
@@ -162,6 +166,7 @@ export class MemberInstance {
     const { logger } = this.deps;
     const { member } = this.running;
     this.membershipSync.start();
+    void this.recorder.run(this.stopping.signal);
     this.registerMetrics();
     becomeVoter(member, this.deps, () => this.stopping.signal.aborted).catch((error: unknown) => {
       logger.warn('failed to become a voter', { error: String(error) });

@@ -25,7 +25,7 @@ import type { Route } from '../wire/route.ts';
 import { hasPeerListener } from './etcd-peer.ts';
 import { decodeMembership, idFrom, objectFrom } from './membership-json.ts';
 import type { Pods, Scheme } from './pods.ts';
-import type { MembershipResponse, PeerReport, PeerState } from './situation.ts';
+import type { LogEnd, MembershipResponse, PeerReport, PeerState } from './situation.ts';
 
 /** Longer than a member needs to check for quorum. */
 const QUERY_TIMEOUT_MS = 3_000;
@@ -105,21 +105,22 @@ export class PeerClient {
         this.probeState(ordinal),
         codeOf(error) !== 'ECONNREFUSED' && hasPeerListener(plainUrl, this.tls),
       ]);
-      if (probed === 'empty' || probed === 'holding') return { kind: probed };
+      if (typeof probed !== 'string') return probed;
       return probed === 'silent' && hasListener ? { ...unreachable, runsEtcd: true } : unreachable;
     }
   }
 
   /** Whether a pod has yet to start its member, and what its volume holds in that case. */
-  private async probeState(ordinal: number): Promise<'empty' | 'holding' | 'started' | 'silent'> {
+  private async probeState(ordinal: number): Promise<PeerState | 'started' | 'silent'> {
     try {
       const url = this.pods.probeUrlOf(ordinal);
       // The probe port never uses TLS. `tls` is passed for its address lookup, because DNS can
       // return a pod's old address.
       const request = { timeoutMs: PROBE_TIMEOUT_MS };
       const response = await callUrl(PROBE_ROUTES.discovery, url, request, this.tls);
-      const { state } = objectFrom(bodyOf(response));
-      return state === 'empty' || state === 'holding' ? state : 'started';
+      const { state, older } = objectFrom(bodyOf(response));
+      if (state === 'holding' && older) return { kind: state, older: older as LogEnd };
+      return state === 'empty' || state === 'holding' ? { kind: state } : 'started';
     } catch {
       return 'silent';
     }

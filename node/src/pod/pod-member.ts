@@ -20,6 +20,7 @@ import { PeerClient } from './peer-client.ts';
 import { podLookup } from './pod-addresses.ts';
 import { configOfPod, listenHostOf, podsOf, type Environment, type Pods } from './pods.ts';
 import { ProbePort, type ProbeState } from './probe-port.ts';
+import { ProgressStore } from './progress-store.ts';
 import { StandbyPod, type LoadStandby } from './standby-pod.ts';
 import { StatefulSetFollower } from './stateful-set-follower.ts';
 
@@ -197,6 +198,7 @@ export class PodMember {
       certificates,
       volume: new Volume(config, world, logger),
       records: new RecordStore(api, pods),
+      progress: new ProgressStore(api, pods),
       client: new PeerClient(pods, peerTlsOf(config, certificates), scheme),
       reporter: new StatusReporter(api, pods, world.clock, logger),
     };
@@ -210,12 +212,14 @@ export class PodMember {
       startProblem: instance === undefined ? this.problem() : undefined,
       readyProblem: instance?.readyProblem,
       undecided: discovery?.disk === undefined ? undefined : isEmpty ? 'empty' : 'holding',
+      older: discovery?.older,
       survey: () => discovery?.survey(),
       report: () => this.report(),
       rest: instance?.serveProbe,
-      tls: discovery?.awaitsCertificate
-        ? () => tlsReport(this.ready?.certificates.live)
-        : undefined,
+      tls:
+        discovery?.awaitsCertificate || discovery?.older
+          ? () => tlsReport(this.ready?.certificates.live)
+          : undefined,
     };
   }
 

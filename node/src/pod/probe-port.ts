@@ -15,6 +15,7 @@ import {
   type EndpointResponse,
 } from '../peer/index.ts';
 import { PROBE_ROUTES } from '../wire/probe-routes.ts';
+import type { LogEnd } from './situation.ts';
 
 const GRACE_MS = 200;
 
@@ -25,6 +26,8 @@ export interface ProbeState {
   readonly readyProblem: string | undefined;
   /** Whether the volume has data, reported to other starting pods until this one has decided. */
   readonly undecided: 'empty' | 'holding' | undefined;
+  /** Set while the pod waits because its log is older than the cluster's recorded progress. */
+  readonly older?: LogEnd | undefined;
   /**
    * Describes the volume's data for `binnacle recover`. Undefined if there is none or the member is
    * running.
@@ -33,8 +36,8 @@ export interface ProbeState {
   /** For the reconciler. */
   readonly report: () => Promise<PodReport>;
   /**
-   * Set on a standby, and while the pod waits for a valid certificate. That may have a new CA,
-   * whose rotation waits for this report from every pod.
+   * Set on a standby, and while the pod waits for a valid certificate or for a peer with newer
+   * data. Either may need a new CA, whose rotation waits for this report from every pod.
    */
   readonly tls?: (() => object) | undefined;
   /** Handles all other paths once the member is running. */
@@ -93,7 +96,10 @@ function probeEndpoints(state: () => ProbeState): Endpoint[] {
       const { startProblem, readyProblem } = state();
       return outcome(startProblem ?? readyProblem);
     }),
-    endpoint(routes.discovery, () => jsonLine(200, { state: state().undecided ?? 'decided' })),
+    endpoint(routes.discovery, () => {
+      const { undecided = 'decided', older } = state();
+      return jsonLine(200, { state: undecided, older });
+    }),
     endpoint(routes.member, async () => jsonLine(200, await state().report())),
     endpoint(routes.survey, () => survey(state())),
   ];

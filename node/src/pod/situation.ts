@@ -2,7 +2,13 @@
 import type { ClusterId, MemberId } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import type { DiskState } from './disk.ts';
-import type { ClusterRecord, DataMark, EventReason } from '../kubernetes/index.ts';
+import type { KnownProgress } from '../server/index.ts';
+import {
+  isSameData,
+  type ClusterRecord,
+  type DataMark,
+  type EventReason,
+} from '../kubernetes/index.ts';
 
 /** A running member's view of its cluster. */
 export interface MembershipResponse {
@@ -19,11 +25,23 @@ export interface MembershipResponse {
   readonly appliedIndex: number;
 }
 
+/** How far the cluster has come, as its leader has recorded. */
+export interface Progress extends DataMark, KnownProgress {
+  readonly voters: number;
+}
+
+/** The last entry of a member's log. */
+export interface LogEnd {
+  readonly term: number;
+  readonly index: number;
+  readonly isLearner: boolean;
+}
+
 /** The result of querying another pod. */
 export type PeerState =
   | { readonly kind: 'running'; readonly response: MembershipResponse }
-  /** Still deciding how to start; its volume has data. */
-  | { readonly kind: 'holding' }
+  /** Still deciding how to start; its volume has data. With `older`, it waits for newer data. */
+  | { readonly kind: 'holding'; readonly older?: LogEnd }
   /** Still deciding how to start; its volume is empty. */
   | { readonly kind: 'empty' }
   /** No Binnacle responds. With `runsEtcd`, another Raft member does. */
@@ -46,6 +64,8 @@ export interface Situation {
   /** Undefined if the cluster state ConfigMap is missing or unreachable. */
   readonly record: ClusterRecord | undefined;
   readonly disk: DiskState;
+  /** Read only for a volume with data, while no peer runs on that data. */
+  readonly progress?: Progress | undefined;
   /** One report for each of the StatefulSet's other pods, and for the temporary member. */
   readonly peers: readonly PeerReport[];
   /** Time since discovery started or a new restore or recovery request was seen. */
@@ -88,6 +108,8 @@ export type Decision =
   | { readonly kind: 'check-backups' }
   /** No volume has data: record that the cluster is a standby. */
   | { readonly kind: 'create-standby' }
+  /** All volumes went back: request a recovery from this one. */
+  | { readonly kind: 'request-recovery' }
   /** Follow the source, or deal with the copy that a promotion has left. */
   | { readonly kind: 'follow' }
   /** Start from the existing data. */
@@ -95,7 +117,7 @@ export type Decision =
   /** Switch to the staged restore, which the others committed while this member was down. */
   | { readonly kind: 'restore'; readonly restored: DataMark }
   /** Start from the existing data as the only member, as requested by `binnacle recover`. */
-  | { readonly kind: 'recover'; readonly generation: number; readonly memberId: MemberId }
+  | { readonly kind: 'recover'; readonly generation: number }
   /**
    * Join as a new learner. First removes this pod's former members (left by a lost volume or an
    * interrupted join) and renames obsolete data.
@@ -112,6 +134,9 @@ export type Decision =
   | ({ readonly kind: 'wait' } & WaitReason)
   /** An operator must intervene. Keep trying, but report a warning. */
   | ({ readonly kind: 'refuse' } & BlockReason);
+
+export const runsOn = (state: PeerState, data: DataMark): boolean =>
+  state.kind === 'running' && isSameData(state.response, data);
 
 export const wait = (code: string, reason: string): Decision => ({ kind: 'wait', code, reason });
 

@@ -1,9 +1,10 @@
 // Pods, nodes and volumes come and go.
 import assert from 'node:assert/strict';
 import { cluster } from '../cluster/kind.ts';
+import { MEMBERS } from '../cluster/kubectl.ts';
 import { until } from '../commands.ts';
 import { scenario } from '../scenario.ts';
-import { loseVolumes, signalMember, whileCordoned } from '../store/faults.ts';
+import { inVolumes, loseVolumes, signalMember, whileCordoned } from '../store/faults.ts';
 import { assertRejected } from '../store/operations.ts';
 
 scenario('scale with kubectl, and down to one member', { all: ['helm4'] }, async (db) => {
@@ -79,6 +80,37 @@ scenario('drain, kill and lose members', { all: ['helm'], disruptsNodes: true },
     );
     db.expectRecovered();
   });
+});
+
+scenario('put back older copies of all volumes', { all: ['helm'] }, async (db) => {
+  const { namespace, members } = db;
+  await db.install();
+  const pods = await members.pods();
+  const roles = () => members.call(({ auth }) => auth.roles());
+  const whileStopped = async (command: string) => {
+    await db.configure({ stopped: true });
+    await db.installer.deploy();
+    await namespace.wait('delete', 'pods', MEMBERS);
+    const revision = Math.max(...db.acknowledged);
+    await inVolumes(db, pods, command);
+    await db.configure({ stopped: false });
+    return revision;
+  };
+
+  await members.call(({ auth }) => auth.addRole('deleted'));
+  let copied = 0;
+  await db.step('copy the volumes', { disruption: 'outage' }, async () => {
+    copied = await whileStopped('cp -a . $PWD-copy');
+    await db.installer.deploy();
+  });
+  await members.call(({ auth }) => auth.deleteRole('deleted'));
+  await db.step('put them back', { disruption: 'outage' }, async () => {
+    const last = await whileStopped('rm -r ./* && cp -a $PWD-copy/. .');
+    db.expectRecovered({ from: copied, to: last });
+    await db.installer.deploy();
+  });
+  assert.ok(!(await roles()).includes('deleted'));
+  assert.match(await namespace.field('events', '.items[*].reason'), /VolumesReverted/);
 });
 
 scenario(

@@ -23,6 +23,15 @@ export async function loseVolumes(
   await namespace.run('delete', 'pod', ...pods, ...otherPods, '--grace-period=1');
 }
 
+/** Runs a shell command in the directory of each member's volume. */
+export async function inVolumes({ namespace }: Store, pods: readonly Pod[], command: string) {
+  for (const { metadata, spec } of pods) {
+    const volume = await namespace.field(`pvc/data-${metadata.name}`, '.spec.volumeName');
+    const path = await cluster.field(`pv/${volume}`, '.spec.hostPath.path');
+    await onNode(spec.nodeName, `cd ${path} && ${command}`);
+  }
+}
+
 /** Keeps the node down until Kubernetes has noticed, and clients have written without it. */
 export async function failNode(db: Store, node: string): Promise<void> {
   await succeed('docker', ['kill', node]);

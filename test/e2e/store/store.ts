@@ -160,8 +160,9 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
   }
 
   /** Call in the step that recovers from a lost quorum. It must end the watches, but keep the ID. */
-  expectRecovered(): void {
+  expectRecovered(lost?: RolledBack): void {
     this.#wasRecovered = true;
+    if (lost) for (const { ledger } of this.bystanders) ledger.rollBack(lost);
   }
 
   /** The revisions of all acknowledged writes. */

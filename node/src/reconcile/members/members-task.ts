@@ -1,5 +1,11 @@
 // The task for the membership. Members join and leave on their own, so it mostly reports.
-import { MAX_MEMBERS, PERSISTENT_VOLUME_CLAIMS, type KitFile } from '../../kubernetes/index.ts';
+import { messageOf } from '../../base/index.ts';
+import {
+  MAX_MEMBERS,
+  PERSISTENT_VOLUME_CLAIMS,
+  createProgressSecret,
+  type KitFile,
+} from '../../kubernetes/index.ts';
 import { claimName } from '../names.ts';
 import {
   WaitTimer,
@@ -21,15 +27,18 @@ import { admitPinnedMembers } from './pinned-members.ts';
  * A deployment writes the configuration and the StatefulSet one at a time, within about this long.
  */
 const DEPLOYMENT_MS = 120_000;
+const SECRET_CHECK_MS = 120_000;
 
 export function membersTask(deps: TaskDeps, { gateTimeoutMs }: TaskOptions): Task {
   const timer = new WaitTimer(deps.now);
   const replicasTimer = new WaitTimer(deps.now);
+  const createSecret = progressSecretCreator(deps);
   return {
     async step({ kit, isNew }) {
       if (isNew) timer.reset();
       const state = await observeCluster(deps.api, kit, deps.queryPod);
       if (state === undefined) return deferred(`waiting until StatefulSet ${kit.name} exists`);
+      await createSecret(kit, isNew);
       const pods = state.members.map(({ pod }) => pod);
       await admitPinnedMembers(deps, kit, state.set, pods);
       const unchangedMs = replicasTimer.elapsedMs(`${pods.length} of ${replicasOf(kit)}`);
@@ -41,6 +50,19 @@ export function membersTask(deps: TaskDeps, { gateTimeoutMs }: TaskOptions): Tas
       if (outcome.reason !== 'Progressing' || isCopying) timer.reset();
       return timer.elapsedMs(outcome.reason) > gateTimeoutMs ? failed(outcome.message) : outcome;
     },
+  };
+}
+
+/**
+ * The Secret is not read first, because each of its frequent changes would then wake this task. A
+ * cluster also works without it, so a failure is only logged.
+ */
+function progressSecretCreator({ api, now, print }: TaskDeps) {
+  let dueMs = 0;
+  return async (kit: KitFile, isNew: boolean): Promise<void> => {
+    if (!isNew && now().getTime() < dueMs) return;
+    dueMs = now().getTime() + SECRET_CHECK_MS;
+    await createProgressSecret(api, kit).catch((error: unknown) => print(messageOf(error)));
   };
 }
 
