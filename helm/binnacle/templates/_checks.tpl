@@ -17,6 +17,7 @@ node/src/cluster-config/checks.ts.
       (include "binnacle.checkSecondary" . | fromJsonArray)
       (include "binnacle.checkStandby" . | fromJsonArray)
       (include "binnacle.checkPods" . | fromJsonArray)
+      (include "binnacle.checkMemory" . | fromJsonArray)
       (include "binnacle.checkPodSpec" . | fromJsonArray)
       (include "binnacle.checkAudit" . | fromJsonArray)
       (include "binnacle.checkAdditions" . | fromJsonArray) }}

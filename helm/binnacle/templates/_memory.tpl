@@ -26,3 +26,23 @@
 {{- end }}
 {{- toJson $resources }}
 {{- end }}
+
+{{- /* Mirrors tooLittleMemory in node/src/cluster-config/sizing.ts. */}}
+{{- define "binnacle.checkMemory" -}}
+{{- $found := list }}
+{{- range $path, $resources := dict
+      "resources" (include "binnacle.memberResources" . | fromJson)
+      "reconcile.resources" .Values.reconcile.resources
+      "backup.resources" .Values.backup.resources }}
+{{- $least := eq $path "resources" | ternary "192Mi" "96Mi" }}
+{{- if include "binnacle.exceeds" (list $least $resources.limits.memory) }}
+{{- $limit := include "binnacle.amount" $resources.limits.memory }}
+{{- $unit := hasSuffix "m" $limit
+      | ternary ". The suffix m means thousandths of a byte, and Mi mebibytes" "" }}
+{{- $found = append $found (printf
+      "%s.limits.memory: %s is too little memory for the pods to run; set %s or more%s"
+      $path $limit $least $unit) }}
+{{- end }}
+{{- end }}
+{{- toJson $found }}
+{{- end }}

@@ -59,6 +59,11 @@ export const CONTRADICTIONS: readonly Values[] = [
   { resources: { requests: { memory: '4Gi' } } },
   { resources: { requests: { cpu: '2' }, limits: { cpu: '1500m' } } },
   { reconcile: { resources: { requests: { memory: '1Gi' } } } },
+  ...['512m', '191Mi', 2_000_000].map((memory) => ({ resources: { limits: { memory } } })),
+  {
+    reconcile: { resources: { requests: { memory: '' }, limits: { memory: '64Mi' } } },
+    backup: { resources: { limits: { memory: '512m' } } },
+  },
   { service: { nodePort: 30000 } },
   { podLabels: { 'app.kubernetes.io/name': 'etcd', 'app.kubernetes.io/component': 'etcd' } },
   { service: { loadBalancerIP: '10.0.0.5' } },

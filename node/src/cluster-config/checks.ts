@@ -10,7 +10,7 @@ import { service as serviceShape } from './network.ts';
 import { noEffectWarnings } from './no-effect.ts';
 import { podSpecProblems } from './pod-spec.ts';
 import { autoMemory, quantityValue, quotaBytes } from './quantity.ts';
-import { memberResources, quotaSteps } from './sizing.ts';
+import { memberResources, quotaSteps, tooLittleMemory } from './sizing.ts';
 import { retentionProblem } from './store.ts';
 import { misspeltFields, unknownFieldWarnings } from './unknown-fields.ts';
 
@@ -123,6 +123,7 @@ export function contradictions(config: ClusterConfig, namespace = ''): Finding[]
     ...requestsAboveLimits(['resources'], memberResources(config)),
     ...requestsAboveLimits(['reconcile', 'resources'], config.reconcile.resources),
     ...requestsAboveLimits(['backup', 'resources'], backup.resources),
+    ...tooLittleMemory(config),
     ...podSpecProblems(config.podSpec),
     ...misspeltFields(config),
     ...config.extraVolumes.flatMap(volumeProblems),

@@ -22,6 +22,28 @@ export function memberResources(config: ClusterConfig): ClusterConfig['resources
   return { requests: { ...requests, memory: request }, limits: { ...limits, memory: limit } };
 }
 
+/** Each process takes about 65 MiB when idle, and `status` runs a second one in a member's pod. */
+const MIN_MEMBER_MEMORY = '192Mi';
+const MIN_JOB_MEMORY = '96Mi';
+
+/** The memory limits with which a pod is killed even without data, by their keys. */
+export function tooLittleMemory(config: ClusterConfig): [path: string, message: string][] {
+  const all = [
+    ['resources', config.resources, MIN_MEMBER_MEMORY],
+    ['reconcile.resources', config.reconcile.resources, MIN_JOB_MEMORY],
+    ['backup.resources', config.backup.resources, MIN_JOB_MEMORY],
+  ] as const;
+  return all.flatMap(([path, { limits }, least]): [string, string][] => {
+    const limit = String(limits['memory'] ?? '');
+    if (!(quantityValue(limit) < quantityValue(least))) return [];
+    const unit = limit.endsWith('m')
+      ? '. The suffix m means thousandths of a byte, and Mi mebibytes'
+      : '';
+    const message = `${limit} is too little memory for the pods to run; set ${least} or more${unit}`;
+    return [[`${path}.limits.memory`, message]];
+  });
+}
+
 export const DISK = 'ephemeral-storage';
 /** Headroom for a few WAL segments and for database growth beyond the quota. */
 const HEADROOM_MIB = 512;
