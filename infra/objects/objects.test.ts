@@ -329,6 +329,16 @@ describe('the StatefulSet', () => {
     expect(specOf(input).volumeClaimTemplates).toEqual(specOf({}).volumeClaimTemplates);
   });
 
+  it('is selected by each Service in another way, as AKS Automatic requires', () => {
+    const services = render({ memberServices: { enabled: true } }).filter(
+      ({ kind }) => kind === 'Service',
+    );
+    const selectors = services.map(({ spec }) => (spec as { selector: JsonObject }).selector);
+    expect(new Set(selectors.map(canonicalJson)).size).toBe(services.length);
+    for (const selector of selectors.slice(0, 2))
+      expect(specOf({}).template).toMatchObject({ metadata: { labels: selector } });
+  });
+
   it('lets the controller replace no pod, and names a gate that is new for each template', () => {
     const gateOf = (input: ClusterConfigInput) => {
       const objects = render(input);

@@ -22,10 +22,13 @@ function service(metadata: Metadata, spec: Manifest<'Service'>['spec']): Manifes
 
 /** DNS names for members, including unready ones, which need them to become ready. */
 export function headlessService(setup: ClusterSetup): Manifest<'Service'> {
+  // AKS Automatic denies a second Service with the same selector and port. An added label would not
+  // do: `podLabels` can change every other one, and running pods would lose their DNS names.
+  const { 'app.kubernetes.io/name': _, ...selector } = selectorOf(setup, 'member');
   return service(metadataOf(setup, namesOf(setup).headless), {
     clusterIP: 'None',
     publishNotReadyAddresses: true,
-    selector: selectorOf(setup, 'member'),
+    selector,
     ports: [clientPort(setup), servicePort('peer', PEER_PORT), servicePort('metrics', PROBE_PORT)],
   });
 }

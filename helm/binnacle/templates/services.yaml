@@ -10,8 +10,10 @@ metadata:
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
+  # AKS Automatic denies a second Service with the same selector and port.
   selector:
-    {{- include "binnacle.selector" . | nindent 4 }}
+    {{- omit (include "binnacle.selector" . | fromYaml) "app.kubernetes.io/name"
+          | toYaml | nindent 4 }}
   ports:
     - name: client
       port: 2379

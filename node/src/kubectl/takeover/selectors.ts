@@ -86,12 +86,16 @@ export function selects(selector: LabelSelector, labels: Labels = {}): boolean {
 /**
  * Whether the selector is meant for exactly the pods that `own` selects. One without the name label
  * also matches a parent chart's pods, which share the instance label. One without the instance
- * label also matches other releases.
+ * label also matches other releases. Binnacle's headless Service has no name label, but its component
+ * is specific enough.
  */
 export function isFor({ matchLabels = {}, matchExpressions }: LabelSelector, own: Labels): boolean {
   if (matchExpressions?.length) return false;
   const namesBoth = NAME_LABEL in matchLabels && 'app.kubernetes.io/instance' in matchLabels;
-  return isDeepStrictEqual(matchLabels, own) || (namesBoth && matches(matchLabels, own));
+  const isHeadless = isDeepStrictEqual({ [NAME_LABEL]: 'binnacle', ...matchLabels }, own);
+  return (
+    isDeepStrictEqual(matchLabels, own) || isHeadless || (namesBoth && matches(matchLabels, own))
+  );
 }
 
 /** A copy of any part of an object, in which each selector that `isChosen` is replaced. */
