@@ -11,6 +11,8 @@ interface Case {
   readonly label: string;
   readonly replicas?: number;
   readonly tags?: readonly string[];
+  /** In the StatefulSet's template. */
+  readonly deployedTag?: string;
   readonly stopped?: boolean;
   readonly ephemeral?: boolean;
   readonly error?: RegExp;
@@ -19,6 +21,8 @@ interface Case {
 const CASES: Record<string, Case> = {
   'running members of 0.10.0': { label: '0.10.0', tags: ['0.10.0'] },
   'running members of 0.11.0': { label: '0.11.0', tags: ['0.11.0', '0.1.5'] },
+  'a tag of the user, with 0.10.0': { label: '0.10.0', tags: ['0.1.0'], deployedTag: '0.1.0' },
+  'a rollout between tags of the user': { label: '0.11.0', tags: ['0.1.0'], deployedTag: '0.2.0' },
   'running members of 0.9.0': { label: '0.9.0', tags: ['custom'], error: OR_STOP },
   'old members without pods': { label: '0.9.0', stopped: true, error: OR_STOP },
   'an unfinished rollout': {
@@ -35,7 +39,8 @@ const CASES: Record<string, Case> = {
 test.concurrent.for(Object.entries(CASES))('an upgrade of %s', async ([, given], context) => {
   needsHelm(context);
   const { label, replicas = 3, tags = [], stopped = false, ephemeral = false, error } = given;
-  const values = { name, storage: { ephemeral } };
+  const image = { registry: 'localhost:5000', tag: given.deployedTag ?? '0.10.0' };
+  const values = { name, image, storage: { ephemeral } };
   const set = (await template(values)).find(({ kind }) => kind === 'StatefulSet')!;
   const live = [
     {

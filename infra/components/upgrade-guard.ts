@@ -9,15 +9,24 @@ import { knownValue } from './workarounds/known-value.ts';
 import { stopDeployment } from './workarounds/stop.ts';
 
 const UNSUPPORTED = /^0\.[1-9]\.0\b/;
+/** Only this release can have left a rollout from an unsupported one unfinished. */
+const OLDEST_SUPPORTED = '0.10.0';
+
+interface PodSpec {
+  readonly containers?: readonly { readonly name: string; readonly image: string }[];
+}
+
+const imageOf = (spec?: PodSpec) =>
+  spec?.containers?.find(({ name }) => name === 'binnacle')?.image;
 
 /** A StatefulSet or a pod. */
 export interface LiveObject {
   readonly kind: string;
   readonly metadata: { readonly labels?: Readonly<Record<string, string>> };
-  readonly spec: {
+  readonly spec: PodSpec & {
     readonly replicas?: number;
     readonly volumeClaimTemplates?: readonly unknown[];
-    readonly containers?: readonly { readonly name: string; readonly image: string }[];
+    readonly template?: { readonly spec?: PodSpec };
   };
   readonly status?: { readonly replicas?: number };
 }
@@ -69,15 +78,15 @@ export function upgradeProblem(
 ): string | undefined {
   const set = live.find(({ kind }) => kind === 'StatefulSet');
   if (set === undefined) return undefined;
-  // The label is the installer's version. Pods can be older, with a pinned tag or during a rollout.
-  const tags = live
-    .flatMap(({ spec }) => spec.containers ?? [])
-    .filter((container) => container.name === 'binnacle')
-    .map(({ image }) => image.split('@')[0]!.split(':').at(-1)!);
-  const version = [set.metadata.labels?.['app.kubernetes.io/version'] ?? '', ...tags]
-    .flatMap((text) => UNSUPPORTED.exec(text) ?? [])
-    .at(-1);
-  const isRunning = tags.length > 0 || (set.spec.replicas ?? 0) > 0;
+  // An image works only with the installer of its release, so the label gives the version of every
+  // pod that has the deployed image, whatever the user has tagged it.
+  const installer = set.metadata.labels?.['app.kubernetes.io/version'] ?? '';
+  const images = live.flatMap(({ spec }) => imageOf(spec) ?? []);
+  const leftBehind = images
+    .filter((image) => installer === OLDEST_SUPPORTED && image !== imageOf(set.spec.template?.spec))
+    .map((image) => image.split('@')[0]!.split(':').at(-1)!);
+  const version = [installer, ...leftBehind].flatMap((text) => UNSUPPORTED.exec(text) ?? []).at(-1);
+  const isRunning = images.length > 0 || (set.spec.replicas ?? 0) > 0;
   // If the same update started the members, the partition would give them the old pod template.
   if (version === undefined || (!isRunning && stopped)) return undefined;
   const problem = `Cannot upgrade cluster ${name} from ${version}: a rolling upgrade requires 0.10.0 or later. Upgrade to 0.10.0 first, and wait until all members run it.`;

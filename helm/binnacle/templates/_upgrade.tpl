@@ -6,15 +6,23 @@ Pods are read by name, because the user who deploys may be unable to list them.
 {{- $unsupported := "^0[.][1-9][.]0\\b" }}
 {{- $name := include "binnacle.fullname" . }}
 {{- with $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $version := dig "metadata" "labels" "app.kubernetes.io/version" "" $set | regexFind $unsupported }}
+{{- $installer := dig "metadata" "labels" "app.kubernetes.io/version" "" $set }}
+{{- $version := regexFind $unsupported $installer }}
+{{- $deployed := "" }}
+{{- range dig "spec" "template" "spec" "containers" list $set }}
+{{- if eq .name "binnacle" }}{{ $deployed = .image }}{{ end }}
+{{- end }}
 {{- $isRunning := gt (dig "spec" "replicas" 0 $set | int) 0 }}
 {{- range until 10 }}
 {{- range lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name .)
       | default dict | dig "spec" "containers" list }}
 {{- if eq .name "binnacle" }}
 {{- $isRunning = true }}
+{{- /* Users choose their own tags, so one counts only in an unfinished upgrade to 0.10.0. */}}
+{{- if and (eq $installer "0.10.0") (ne .image $deployed) }}
 {{- $tag := splitList "@" .image | first | splitList ":" | last }}
 {{- $version = regexFind $unsupported $tag | default $version }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
