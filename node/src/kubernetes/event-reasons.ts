@@ -86,10 +86,17 @@ export const ROLLOUT_EVENTS = {
   MemberUpdated: normal(
     'A running member was stopped for a rolling update, because the new template is proven and the other members are healthy.',
   ),
+  MemberRolledBack: normal(
+    'A member that failed with the new pod template was stopped, so that it is recreated from the previous one.',
+  ),
   OutdatedPodReplaced: normal(
     'A pod that was down and had an outdated template was deleted, so that it is recreated from the newest one.',
   ),
   RolloutContinues: normal('All members can vote again, so a paused rolling update resumes.'),
+  RolloutFailed: warning(
+    'A member failed with the new pod template, and works again with the previous one. The new one is not tried again.',
+    'Correct the setting that the message names. See [Rolling updates](../tasks/rolling-updates.md#if-an-update-fails).',
+  ),
   RolloutHeld: normal(
     'A rolling update is paused, because replacing a running member while another is down could lose quorum.',
     'Bring back the member named in the message. See [Rolling updates](../tasks/rolling-updates.md).',

@@ -72,11 +72,14 @@ interface Terminated {
   readonly exitCode?: number;
   readonly reason?: string;
   readonly message?: string;
+  readonly startedAt?: string;
+  readonly finishedAt?: string;
 }
 
 export interface ContainerStatus {
   readonly name: string;
   readonly image?: string;
+  readonly ready?: boolean;
   readonly restartCount?: number;
   readonly state?: {
     readonly running?: object;
@@ -96,6 +99,7 @@ export interface Pod extends KubernetesObject {
     readonly podIP?: string;
     readonly conditions?: readonly Condition[];
     readonly containerStatuses?: readonly ContainerStatus[];
+    readonly initContainerStatuses?: readonly ContainerStatus[];
   };
 }
 

@@ -18,6 +18,7 @@ import { membersTask } from './members/members-task.ts';
 import { newestKit, observe } from './objects.ts';
 import { queryClientPort } from './client-names.ts';
 import { queryOverHttp } from './pods.ts';
+import { clientCheck } from './rollout/client-check.ts';
 import { RolloutTask } from './rollout/task.ts';
 import type { TaskOptions } from './task.ts';
 import { queryPodOverHttp } from './volumes/observe.ts';
@@ -42,7 +43,7 @@ const TOLERATED_AHEAD_MS = 5 * 60_000;
 
 const TASKS: Tasks = {
   Members: (deps, _, options) => membersTask(deps, options),
-  Rollout: (deps) => new RolloutTask(deps),
+  Rollout: (deps) => new RolloutTask({ ...deps, checkClients: clientCheck(deps.api, deps.now) }),
   Certificates: (deps, mounted, options) => {
     const clients = new ClientJob(deps, mounted, options);
     return new CertificateTask({ ...deps, syncClientSecrets: () => clients.passOn() }, options);

@@ -171,6 +171,12 @@ export class Installation {
     return (await this.clientJob.sync()).map(problemText);
   }
 
+  async restartMember(flags: readonly string[]): Promise<void> {
+    await this.member.kill();
+    this.member.start(flags);
+    await this.untilReady();
+  }
+
   async reconcile(): Promise<string[]> {
     await this.runTlsJob();
     return eventually('a pass over the clients', () => this.checkClients());
@@ -275,7 +281,7 @@ export class Installation {
     return openDestination(join(this.directory, 'backups'));
   }
 
-  private get access(): ClusterAccess {
+  get access(): ClusterAccess {
     const tlsDir = this.mount.path;
     const found = kitCluster(this.kit, { tlsDir, clientDir: join(tlsDir, 'client') });
     return { ...found, endpoints: [this.world.endpoint] };

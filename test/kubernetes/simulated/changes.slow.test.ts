@@ -71,7 +71,7 @@ class Installation {
       emitEvent: () => Promise.resolve(),
     };
     const volumes = () => new VolumeTask(deps, { gateTimeoutMs: 300_000 });
-    const tasks = () => [volumes(), new RolloutTask(deps)];
+    const tasks = () => [volumes(), new RolloutTask({ ...deps, checkClients: async () => [] })];
     this.tasks = Array.from({ length: reconcilers }, tasks).flat();
   }
 

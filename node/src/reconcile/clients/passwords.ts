@@ -48,11 +48,16 @@ export async function ensureLogin(
       ? await ensureSecret(api, kit, name, texts, annotations)
       : await api.find(SECRETS, { namespace: kit.namespace, name });
   if (secret === undefined) return undefined;
-  // Pods drop a trailing newline from the login, so the reconciler must do the same.
-  const read = (key: string): string => (textsOf(secret)[key] ?? '').replace(/\r?\n$/, '');
-  if (read('username') === '' || read('password') === '')
+  const login = loginIn(secret);
+  if (login.user === '' || login.password === '')
     throw new Error(`Secret ${name} needs the keys username and password. Add them, or delete it`);
-  return { user: read('username'), password: read('password'), writtenAt: writtenAt(secret) };
+  return { ...login, writtenAt: writtenAt(secret) };
+}
+
+/** Pods drop a trailing newline from the login, so the reconciler must do the same. */
+export function loginIn(secret: Secret): Omit<StoredLogin, 'writtenAt'> {
+  const read = (key: string): string => (textsOf(secret)[key] ?? '').replace(/\r?\n$/, '');
+  return { user: read('username'), password: read('password') };
 }
 
 async function ensureSecret(

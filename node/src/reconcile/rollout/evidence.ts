@@ -1,6 +1,13 @@
 // The evidence that a rolling update needs before it deletes a pod: that the member is down, or that
 // the others do not need it.
-import { REPLACE_FIRST, isReady, runsEtcd, runsMember, type Pod } from '../../kubernetes/index.ts';
+import {
+  REPLACE_FIRST,
+  isReady,
+  runsEtcd,
+  runsMember,
+  type Pod,
+  type StatefulSet,
+} from '../../kubernetes/index.ts';
 import { obstaclesAmong, viewsOf, type Obstacle } from '../volumes/health.ts';
 import type { Observed, Slot } from '../volumes/observe.ts';
 import { isTerminating } from '../volumes/steps.ts';
@@ -9,6 +16,10 @@ import { isTerminating } from '../volumes/steps.ts';
 export const DOWN_AFTER_MS = 10_000;
 /** How long the deletion of a pod may take beyond its grace period. */
 const TERMINATION_SLACK_MS = 15_000;
+
+/** Whether a pod that is recreated under `hold` would be outdated. */
+export const hasNewTemplate = ({ status }: StatefulSet): boolean =>
+  status?.currentRevision !== status?.updateRevision;
 
 /** Terminating for longer than its grace period: its node is unreachable. */
 export const isStuck = ({ metadata }: Pod, nowMs: number): boolean =>

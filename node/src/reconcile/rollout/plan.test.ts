@@ -83,6 +83,7 @@ function plan(words: string[], more = {}, { strategy = 'open', isEphemeral = fal
     spare: { ordinal: 9 },
     change: 'rollout',
     verdict: 'passed',
+    proof: { kind: 'passed' },
     nowMs: NOW_MS,
     missingMs: 0,
     ...more,

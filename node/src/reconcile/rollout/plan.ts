@@ -11,16 +11,18 @@ import {
   userPartition,
   type Strategy,
 } from '../../kubernetes/index.ts';
-import { surplusMembers, viewsOf, type Obstacle } from '../volumes/health.ts';
+import { obstaclesAmong, surplusMembers, viewsOf, type Obstacle } from '../volumes/health.ts';
 import type { Observed, Slot } from '../volumes/observe.ts';
 import { isTerminating, wait, type Wait } from '../volumes/steps.ts';
-import { isDown, isStuck, obstaclesToStopping, DOWN_AFTER_MS } from './evidence.ts';
+import { hasNewTemplate, isDown, isStuck, obstaclesToStopping, DOWN_AFTER_MS } from './evidence.ts';
+import { isUpdated, type Proof } from './proof.ts';
 
-/** What is known about the newest template. */
+/** What the trial pod has shown about the newest template. */
 export type Verdict = 'passed' | 'pending' | 'failed';
 
 export interface RolloutState extends Observed {
   readonly verdict: Verdict;
+  readonly proof: Proof;
   readonly nowMs: number;
   /** For how long a pod has been missing, or 0. */
   readonly missingMs: number;
@@ -33,9 +35,17 @@ export interface Replace {
   readonly reason: 'update' | 'down' | 'outage';
 }
 
+/** Deletes an updated pod, so that it is recreated from the previous template. */
+export interface RollBack {
+  readonly kind: 'roll-back';
+  readonly slot: Slot;
+  readonly isServing: boolean;
+}
+
 export type RolloutStep =
   | Replace
   | Wait
+  | RollBack
   | { readonly kind: 'set-strategy'; readonly strategy: Strategy }
   /** The controller is creating a pod, which must get the newest template. */
   | { readonly kind: 'recreate'; readonly slot: Slot }
@@ -46,9 +56,10 @@ export type RolloutStep =
 export function planRollout(state: RolloutState): RolloutStep {
   const strategy = strategyOf(state.set);
   if (strategy === 'manual') return { kind: 'done' };
-  const step = nextStep(state);
+  const step = rollBack(state) ?? nextStep(state);
   const isReplacing = step.kind === 'replace' || step.kind === 'recreate';
-  const wanted = isReplacing && hasNewTemplate(state) ? 'open' : 'hold';
+  const isOpen = (isReplacing && hasNewTemplate(state.set)) || keepsPreviousTemplate(state);
+  const wanted = isOpen ? 'open' : 'hold';
   return strategy === wanted ? step : { kind: 'set-strategy', strategy: wanted };
 }
 
@@ -58,9 +69,37 @@ export const outdatedSlots = ({ set, members }: Observed): Slot[] =>
     .slice(userPartition(set))
     .filter(({ pod }) => pod !== undefined && isOutdated(pod, set.status?.updateRevision));
 
-/** Whether a pod that is recreated under `hold` would be outdated. */
-const hasNewTemplate = ({ set }: Observed): boolean =>
-  set.status?.currentRevision !== set.status?.updateRevision;
+/**
+ * Under `hold`, the controller forgets the previous template once all pods are updated and ready,
+ * as the only member of a cluster is before its proof. A rollback sets `hold` once a pod terminates.
+ */
+function keepsPreviousTemplate(state: RolloutState): boolean {
+  const { members, proof } = state;
+  const mayComplete = (slot: Slot): boolean =>
+    isUpdated(slot, state) &&
+    !isTerminating(slot.pod) &&
+    (proof.kind === 'pending' || runsMember(slot.pod!));
+  return proof.kind !== 'passed' && members.every(mayComplete);
+}
+
+/** Members that are down return first, because the others may need their votes. */
+function rollBack(state: RolloutState): RolloutStep | undefined {
+  const { proof, members } = state;
+  if (proof.kind !== 'suspect' && proof.kind !== 'failed') return undefined;
+  const updated = members.filter((slot) => isUpdated(slot, state) && !isTerminating(slot.pod));
+  const down = updated.find((slot) => isDown(slot, state, true));
+  if (down !== undefined) return { kind: 'roll-back', slot: down, isServing: false };
+  const due = updated.filter(({ name }) => proof.kind === 'failed' || name === proof.member);
+  if (due.length === 0) return { kind: 'done' };
+  // Readiness does not count, because the template may keep a sidecar unready in several pods.
+  const choices = due.map((slot) => {
+    const others = members.filter((one) => one !== slot);
+    return { slot, obstacles: obstaclesAmong(others, state) };
+  });
+  const { slot, obstacles } = choices.reduce(fewerObstacles);
+  if (obstacles.length > 0) return wait('the other members are healthy', obstacles);
+  return { kind: 'roll-back', slot, isServing: true };
+}
 
 function nextStep(state: RolloutState): RolloutStep {
   if (state.change === 'relocate') return wait('their volumes are replaced');
@@ -88,7 +127,7 @@ function repair(state: RolloutState): RolloutStep | undefined {
   if (slot !== undefined) return { kind: 'replace', slot, reason: 'down' };
   // Admission may reject the previous template.
   const missing = members.slice(userPartition(set)).find(({ pod }) => pod === undefined);
-  const isRejected = missing && missingMs >= DOWN_AFTER_MS && hasNewTemplate(state);
+  const isRejected = missing && missingMs >= DOWN_AFTER_MS && hasNewTemplate(state.set);
   return isRejected ? { kind: 'recreate', slot: missing } : undefined;
 }
 
@@ -107,7 +146,7 @@ function finishReplacement(state: RolloutState): RolloutStep | undefined {
 function updateNext(state: RolloutState): RolloutStep {
   const { members, spare, verdict, nowMs } = state;
   const due = dueSlots(state);
-  if (due.length === 0) return { kind: 'done' };
+  if (due.length === 0) return awaitProof(state) ?? { kind: 'done' };
   const hasSpare = viewsOf(members).some(({ voters }) => voters.includes(spare.ordinal));
   if (hasSpare || surplusMembers(members) > 0) return wait('the surplus members have left');
   if (verdict !== 'passed' && outdatedSlots(state).length > 0) return { kind: 'await-trial' };
@@ -119,7 +158,13 @@ function updateNext(state: RolloutState): RolloutStep {
     return wait(`${name} is gone`, [{ text: 'its pod is still terminating' }]);
   if (!pod || isTerminating(pod) || !outdatedSlots(state).includes(slot))
     return { kind: 'recreate', slot };
-  return { kind: 'replace', slot, reason: runsMember(pod) ? 'update' : 'down' };
+  if (!runsMember(pod)) return { kind: 'replace', slot, reason: 'down' };
+  return awaitProof(state) ?? { kind: 'replace', slot, reason: 'update' };
+}
+
+function awaitProof({ proof }: RolloutState): Wait | undefined {
+  if (proof.kind !== 'pending') return undefined;
+  return wait(proof.until, proof.cause === '' ? [] : [{ text: proof.cause }]);
 }
 
 type Choice = { readonly slot: Slot; readonly obstacles: Obstacle[] };
@@ -134,5 +179,5 @@ function dueSlots(state: RolloutState): Slot[] {
   const needsPod = ({ pod }: Slot) => pod === undefined || isStranded(schedulingFailure(pod));
   return state.members
     .slice(userPartition(state.set))
-    .filter((slot) => outdated.includes(slot) || (hasNewTemplate(state) && needsPod(slot)));
+    .filter((slot) => outdated.includes(slot) || (hasNewTemplate(state.set) && needsPod(slot)));
 }

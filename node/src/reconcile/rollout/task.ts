@@ -1,18 +1,14 @@
-// The task for rolling updates. It tries the newest template, replaces the pods, and keeps the
-// rollout gate true.
+// The task for rolling updates. It tries the newest template, replaces the pods, returns them to the
+// previous template if the new one fails, and keeps the rollout gate true.
 import {
   PODS,
   gateOf,
   isGateClosed,
-  isOutdated,
-  isReady,
   isRolledOut,
   releaseFieldOwnership,
   setGate,
   setStrategy,
-  strategyOf,
-  trialPodName,
-  userPartition,
+  type KitFile,
   type ObjectName,
 } from '../../kubernetes/index.ts';
 import { assertUnchanged } from '../fence.ts';
@@ -21,19 +17,27 @@ import {
   WaitTimer,
   acted,
   deferred,
-  failed,
   progressing,
-  upToDate,
   waitingText,
   type Outcome,
+  type StepInput,
   type Task,
   type TaskDeps,
 } from '../task.ts';
-import { observeCluster, type Observed } from '../volumes/observe.ts';
+import { observeCluster, type ClusterState, type Observed } from '../volumes/observe.ts';
 import { isTerminating, type Wait } from '../volumes/steps.ts';
 import { unhealthyAmong } from './evidence.ts';
-import { outdatedSlots, planRollout, type Replace } from './plan.ts';
-import { type TrialResult } from './trial-pod.ts';
+import {
+  failureText,
+  finalOutcome,
+  progressOf,
+  rollbackOutcome,
+  trialOutcome,
+} from './outcomes.ts';
+import { outdatedSlots, planRollout, type Replace, type RollBack } from './plan.ts';
+import type { Proof } from './proof.ts';
+import { Prover, type ProverDeps } from './prover.ts';
+import { writeRecords, type Failure, type Records } from './record.ts';
 import { runTrial } from './trial.ts';
 
 /** The controller recreates a pod sooner than this, unless it is rejected. */
@@ -41,10 +45,11 @@ const MISSING_POD_MS = 5_000;
 /** A longer wait is not just that for the member that was replaced last. */
 const HELD_AFTER_MS = 30_000;
 
-type Deps = Pick<TaskDeps, 'api' | 'queryPod' | 'now' | 'emitEvent'>;
+type Deps = ProverDeps & Pick<TaskDeps, 'queryPod' | 'emitEvent'>;
 
 export class RolloutTask implements Task {
   private readonly deps: Deps;
+  private readonly prover: Prover;
   private readonly missing: WaitTimer;
   private readonly held: WaitTimer;
   private isHeld = false;
@@ -52,34 +57,58 @@ export class RolloutTask implements Task {
 
   constructor(deps: Deps) {
     this.deps = deps;
+    this.prover = new Prover(deps);
     this.missing = new WaitTimer(deps.now);
     this.held = new WaitTimer(deps.now);
   }
 
-  async step({ kit }: { readonly kit: ObjectName }): Promise<Outcome> {
-    const { api, queryPod, now } = this.deps;
-    const state = await observeCluster(api, kit, queryPod);
+  async step({ kit }: Pick<StepInput, 'kit'>): Promise<Outcome> {
+    const { api, now } = this.deps;
+    const state = await this.observe(kit);
     if (state === undefined) return deferred(`waiting until StatefulSet ${kit.name} exists`);
     const { set } = state;
     // The revisions in the status still describe the previous template.
     if (set.status?.observedGeneration !== set.metadata.generation)
       return progressing('waiting for the StatefulSet controller');
+    const { proof, records } = await this.prover.judge(state);
+    if (await this.record(state, records)) return acted(progressOf(state));
+
     const missingMs = this.missingMs(state);
     const isStarved = missingMs > MISSING_POD_MS;
-    const trial = await runTrial(this.deps, state, isStarved);
-    const step = planRollout({ ...state, ...trial, missingMs, nowMs: now().getTime() });
+    const isRollingBack = proof.kind === 'suspect' || proof.kind === 'failed';
+    const trial = await runTrial(this.deps, state, { isStarved, isRollingBack });
+    const step = planRollout({ ...state, ...trial, proof, missingMs, nowMs: now().getTime() });
     if (step.kind === 'set-strategy') {
       await setStrategy(api, kit, set, step.strategy);
       return acted(progressOf(state));
     }
     if (step.kind === 'replace') return this.replace(step, state);
+    if (step.kind === 'roll-back' && isRollingBack) return this.rollBack(step, state, proof);
+
     await releaseFieldOwnership(api, kit, set);
-    const unfinished = await this.updateGate(state, isStarved);
+    const unfinished = await this.updateGate(state, proof, isStarved);
     if (isStarved) await this.wake(kit, missingMs);
+    if (isRollingBack) return rollbackOutcome(state, proof, step);
     if (step.kind === 'await-trial') return trialOutcome(state, trial);
     if (step.kind === 'wait') return this.wait(step, state);
     this.held.reset();
     return unfinished ?? finalOutcome(state);
+  }
+
+  private async observe(kit: KitFile): Promise<ClusterState | undefined> {
+    const { api, queryPod } = this.deps;
+    const state = await observeCluster(api, kit, queryPod);
+    const isOld = state !== undefined && (await this.prover.checkClients(state));
+    return isOld ? observeCluster(api, kit, queryPod) : state;
+  }
+
+  /** @returns whether the records have changed */
+  private async record(state: Observed, records: Records): Promise<boolean> {
+    const { api, emitEvent } = this.deps;
+    const hasChanged = await writeRecords(api, state.kit, state.set, records);
+    if (hasChanged && records.failed)
+      await emitEvent({ reason: 'RolloutFailed', message: failureText(state, records.failed) });
+    return hasChanged;
   }
 
   /** A pod whose claim is being deleted is not missing: it waits for its new volume. */
@@ -89,9 +118,12 @@ export class RolloutTask implements Task {
     return slot === undefined ? 0 : this.missing.elapsedMs(slot.name);
   }
 
-  private async replace({ slot, reason }: Replace, state: Observed): Promise<Outcome> {
-    const { api, now, emitEvent } = this.deps;
-    const { kit, set } = state;
+  private async replace(step: Replace, state: ClusterState): Promise<Outcome> {
+    const { emitEvent } = this.deps;
+    const { slot, reason } = step;
+    const { set } = state;
+    if (await this.record(state, await this.prover.recordsBefore(step, state)))
+      return acted(progressOf(state));
     const isServing = reason === 'update';
     if (isServing && this.isHeld) {
       const message = 'the other members are healthy again; the rollout is resuming';
@@ -107,6 +139,24 @@ export class RolloutTask implements Task {
       reason: reason === 'down' ? 'OutdatedPodReplaced' : 'MemberUpdated',
       message,
     });
+    return this.stop({ slot, isServing }, state, message);
+  }
+
+  private async rollBack(step: RollBack, state: Observed, failure: Failure): Promise<Outcome> {
+    const { name } = step.slot;
+    const where = name === failure.member ? '' : ` in ${failure.member}`;
+    const message = `returning ${name} to the previous pod template, because the new one failed${where}: ${failure.cause}`;
+    await this.deps.emitEvent({ reason: 'MemberRolledBack', message });
+    return this.stop(step, state, message);
+  }
+
+  private async stop(
+    { slot, isServing }: Omit<RollBack, 'kind'>,
+    state: Observed,
+    message: string,
+  ): Promise<Outcome> {
+    const { api, now } = this.deps;
+    const { kit } = state;
     if (isServing) await assertUnchanged(api, state, slot, now());
     const { resourceVersion = '' } = slot.pod?.metadata ?? {};
     await api.delete(PODS, { namespace: kit.namespace, name: slot.name }, { resourceVersion });
@@ -130,14 +180,18 @@ export class RolloutTask implements Task {
    * ResourceQuota.
    * @returns an outcome if only the members' health keeps the gate closed
    */
-  private async updateGate(state: Observed, isStarved: boolean): Promise<Outcome | undefined> {
+  private async updateGate(
+    state: Observed,
+    proof: Proof,
+    isStarved: boolean,
+  ): Promise<Outcome | undefined> {
     const { api } = this.deps;
     const { kit, set, members } = state;
     const name = gateOf(set);
     if (name === undefined) return undefined;
     const gate = { namespace: kit.namespace, name };
     const isDue = outdatedSlots(state).length > 0;
-    const isFinished = isRolledOut(set) && !isDue;
+    const isFinished = isRolledOut(set) && !isDue && proof.kind === 'passed';
     const causes = unhealthyAmong(members, state).map(({ text }) => text);
     if (isStarved || (isFinished && causes.length === 0)) await setGate(api, gate, 'open');
     else if (isDue && members.every(({ pod }) => pod)) await setGate(api, gate, 'closed');
@@ -153,32 +207,4 @@ export class RolloutTask implements Task {
     this.wokenMs = now().getTime();
     await wakeController(api, place, now());
   }
-}
-
-const updatedCount = ({ set, members }: Observed): number =>
-  members.filter(({ pod }) => pod && !isOutdated(pod, set.status?.updateRevision)).length;
-
-const progressOf = (state: Observed): string =>
-  `${updatedCount(state)} of ${state.members.length} members updated`;
-
-function trialOutcome(state: Observed, { verdict, cause }: TrialResult): Outcome {
-  const pod = `pod ${trialPodName(state.kit.name)}`;
-  if (verdict === 'failed')
-    return failed(`the new pod template failed in ${pod}, so no member is stopped: ${cause}`);
-  const text = waitingText(`${pod} has checked the new template`, cause === '' ? [] : [cause]);
-  return progressing(`${progressOf(state)}; ${text}`);
-}
-
-/** For a rollout that has no pod to delete. */
-function finalOutcome(state: Observed): Outcome {
-  const { set, members } = state;
-  const progress = progressOf(state);
-  if (updatedCount(state) === members.length) return upToDate(progress);
-  if (strategyOf(set) === 'manual')
-    return deferred(`${progress}; the strategy is OnDelete, so delete the other pods`);
-  const isDue = outdatedSlots(state).length > 0 || members.some(({ pod }) => !pod);
-  if (!isDue && userPartition(set) > 0)
-    return deferred(`${progress}; the partition holds back the others`);
-  const unready = members.filter(({ pod }) => !pod || !isReady(pod)).map(({ name }) => name);
-  return progressing(`${progress}${unready.length ? `, waiting for ${unready.join(', ')}` : ''}`);
 }

@@ -37,7 +37,7 @@ type Deps = Pick<TaskDeps, 'api' | 'now'>;
 export async function runTrial(
   deps: Deps,
   state: Observed,
-  isStarved: boolean,
+  { isStarved, isRollingBack }: { readonly isStarved: boolean; readonly isRollingBack: boolean },
 ): Promise<TrialResult> {
   const { api, now } = deps;
   const { kit, set, members, change } = state;
@@ -46,7 +46,7 @@ export async function runTrial(
   const isProven = members.some(({ pod }) => pod && isNewest(pod) && isReady(pod));
   const isDue =
     outdatedSlots(state).length > 0 && change !== 'relocate' && strategyOf(set) !== 'manual';
-  const isNeeded = isDue && !isProven;
+  const isNeeded = isDue && !isProven && !isRollingBack;
   const pod = await api.find(PODS, place);
   if (pod === undefined && isNeeded && members.every((one) => one.pod)) return start(deps, state);
   const withoutTrial = isProven ? PASSED : PENDING;

@@ -109,9 +109,12 @@ export class SimulatedStatefulSet {
   protected runController(ordinal: number): void {
     if (ordinal === SPARE_ORDINAL) return;
     const { set, ordinals, revision: updateRevision } = this;
-    const isUpdated = (pod?: Pod) => pod && !isOutdated(pod, updateRevision) && isReady(pod);
+    const isUpdated = (pod?: Pod) =>
+      pod && !pod.metadata.deletionTimestamp && !isOutdated(pod, updateRevision) && isReady(pod);
     const next = ordinals.findLast((one) => !isUpdated(this.pod(one)));
-    const currentRevision = (next !== undefined && set.status?.currentRevision) || updateRevision;
+    const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
+    const isUpdating = next !== undefined || type === 'OnDelete';
+    const currentRevision = (isUpdating && set.status?.currentRevision) || updateRevision;
     const observedGeneration = set.metadata.generation ?? 0;
     const pods = ordinals.flatMap((one) => this.pod(one) ?? []);
     const status = {
@@ -124,7 +127,6 @@ export class SimulatedStatefulSet {
     };
     if (JSON.stringify(status) !== JSON.stringify(set.status))
       this.api.put(STATEFUL_SETS, { ...set, status });
-    const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
     const isOpen = ordinal >= (rollingUpdate?.partition ?? Infinity);
     const pod = this.pod(ordinal);
     // The controller does not see the deletion of another owner's pod, and backs off meanwhile.
@@ -142,7 +144,11 @@ export class SimulatedStatefulSet {
     const revision = isOpen || type === 'OnDelete' ? updateRevision : currentRevision;
     const labels = { 'controller-revision-hash': revision };
     const metadata = { name, labels, creationTimestamp: new Date(this.nowMs).toISOString() };
-    this.api.add(PODS, { metadata, spec: specOf(revision) });
+    this.createPod({ metadata, spec: specOf(revision) });
+  }
+
+  protected createPod(pod: Pod): void {
+    this.api.add(PODS, pod);
   }
 
   /** A volume is created in the pool of its first pod, and stays there. */

@@ -10,6 +10,7 @@ import {
   recordData,
   revisionOf,
   storageGenerationOf,
+  type Pod,
   type PodReport,
 } from '../../kubernetes/index.ts';
 import { SimulatedStatefulSet, type Settings } from './simulated-stateful-set.ts';
@@ -166,12 +167,7 @@ export class SimulatedVolumes extends SimulatedStatefulSet {
     }
     if (!claim || pod.spec?.nodeName === undefined || this.has(ordinal, BROKEN_IMAGE)) return;
     const ready = this.voters.has(ordinal) && this.hasQuorum;
-    const status = {
-      podIP: `${ordinal}`,
-      conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
-      containerStatuses: [{ name: 'binnacle', ready, restartCount: 0, state: { running: {} } }],
-    };
-    this.updatePod({ ...pod, status });
+    this.updatePod({ ...pod, status: this.statusOf(pod, `${ordinal}`, ready) });
     if (this.voters.has(ordinal) || (ordinal >= this.ordinals.length && ordinal !== SPARE_ORDINAL))
       return;
     if (this.learner === ordinal && this.data.get(this.uidOf(ordinal)) === 'learner') {
@@ -191,6 +187,15 @@ export class SimulatedVolumes extends SimulatedStatefulSet {
     if (!joins) return;
     this.learner = ordinal;
     this.data.set(this.uidOf(ordinal), 'learner');
+  }
+
+  /** A pod without an address does not run. */
+  protected statusOf(_: Pod, podIP: string, ready: boolean): NonNullable<Pod['status']> {
+    return {
+      podIP,
+      conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
+      containerStatuses: [{ name: 'binnacle', ready, restartCount: 0, state: { running: {} } }],
+    };
   }
 
   private remove(ordinal: number): void {
