@@ -128,6 +128,14 @@ export class SimulatedTemplates extends SimulatedVolumes {
     message: string,
   ): void {
     const involvedObject = { apiVersion: 'v1', kind: '', namespace: '', name: '', ...metadata };
-    this.api.put(EVENTS, { metadata: { name: reason }, involvedObject, reason, message });
+    const event = {
+      involvedObject,
+      reason,
+      message,
+      type: 'Warning',
+      count: 1,
+      lastTimestamp: '',
+    } as const;
+    this.api.put(EVENTS, { metadata: { name: reason }, ...event });
   }
 }
