@@ -30,6 +30,7 @@ import {
 } from './workarounds/provider-options.ts';
 import { Reconciler } from './reconciler.ts';
 import { settingsOf, type Settings } from './settings/index.ts';
+import { failIfStuck } from './workarounds/stuck-job.ts';
 import { supportedUpgrade } from './upgrade-guard.ts';
 import { validAndUnique } from './workarounds/unique-name.ts';
 
@@ -184,6 +185,11 @@ function declareChecks(
     ...DELETE_FIRST,
     ...TEMPORARY,
   });
+  const wanted = settings.derive((setup) => ({
+    metadata: imageCheckJob(setup).metadata,
+    graceMs: setup.config.rollout.startTimeoutSeconds * 1_000,
+  }));
+  void failIfStuck(job, wanted, parent);
   return { account, checked: { ...opts, dependsOn: [...opts.dependsOn, job] } };
 }
 

@@ -4,9 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
 import {
   isRolledOut,
-  podProblemLines,
   podProblems,
-  type PodProblem,
   type StatefulSet,
   type Workload,
   type WorkloadEvent,
@@ -14,12 +12,13 @@ import {
 import { realClock } from '../../node/src/platform/index.ts';
 import type { BinnacleCluster } from '../components/index.ts';
 import { isNodeProject } from '../components/workarounds/host.ts';
+import { failJob, fatalProblem } from '../components/workarounds/stuck-job.ts';
 import { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 import { selectorOf } from '../../node/src/kubectl/member-pod.ts';
 import { podProblemPrinter, readable } from '../../node/src/kubectl/pod-watch.ts';
 import { gatherReconcilerState } from '../../node/src/kubectl/reconciler-state.ts';
 import type { StackSettings } from './keys.ts';
-import { concerns, currentStep, isPermanent, membersLine, runningJobs } from './steps.ts';
+import { componentOf, currentStep, membersLine, runningJobs } from './steps.ts';
 
 const INTERVAL_MS = 3_000;
 
@@ -69,11 +68,12 @@ export async function progressReporter({
       if (step === '' && jobs.length === 0) continue;
       const events = await readable<WorkloadEvent>(kubectl, ['events']);
       const problems = podProblems(workloads, events, kubectl.command, realClock.wallMs());
-      const fatalTo = (job: Workload) =>
-        problems.find((each) => concerns(each, job) && isPermanent(each, events));
+      const fatalTo = (job: Workload) => fatalProblem(job, problems, events);
       const stuck = jobs.find(fatalTo);
       if (stuck === undefined) warn(problems);
-      else await fail(kubectl, stuck, fatalTo(stuck)!, resource);
+      // The component fails the image check.
+      else if (componentOf(stuck) !== 'image-check')
+        await failJob(kubectl, stuck, fatalTo(stuck)!, resource);
     }
   }
   // Diagnostics must not fail the update.
@@ -83,16 +83,4 @@ export async function progressReporter({
       .all([cluster.endpoint, cluster.jobName])
       .apply(() => finish(cluster).catch(() => undefined));
   };
-}
-
-/** Only the Job's failure ends the provider's wait. The next update recreates the Job. */
-async function fail(
-  kubectl: Kubectl,
-  job: Workload,
-  problem: PodProblem,
-  resource: pulumi.Resource,
-): Promise<void> {
-  await pulumi.log.error(podProblemLines(problem).join('\n'), resource);
-  const patch = JSON.stringify({ spec: { activeDeadlineSeconds: 1 } });
-  await kubectl.try(['patch', `job/${job.metadata.name}`, '--type=merge', '--patch', patch]);
 }

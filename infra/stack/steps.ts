@@ -1,17 +1,11 @@
 // Describes what an update is doing and what it waits for, from the cluster's workloads and the
 // reconciler's status.
 import type { ReconcilerState } from '../../node/src/kubectl/reconciler-state.ts';
-import {
-  conditionLine,
-  noticeLines,
-  type PodProblem,
-  type Workload,
-  type WorkloadEvent,
-} from '../../node/src/kubernetes/index.ts';
+import { conditionLine, noticeLines, type Workload } from '../../node/src/kubernetes/index.ts';
 import { hasController } from '../objects/types.ts';
 
 const labelOf = ({ metadata }: Workload, key: string) => metadata.labels?.[key];
-const componentOf = (workload: Workload) => labelOf(workload, 'app.kubernetes.io/component');
+export const componentOf = (workload: Workload) => labelOf(workload, 'app.kubernetes.io/component');
 const holds = ({ status }: Workload, type: string): boolean =>
   status?.conditions?.some((each) => each.type === type && each.status === 'True') === true;
 
@@ -44,48 +38,3 @@ export function membersLine(state: ReconcilerState | undefined): string {
   const members = state?.status?.conditions.find(({ type }) => type === 'Members');
   return members === undefined ? 'waiting for the reconciler' : conditionLine(members);
 }
-
-const REJECTED_PULL = new RegExp(
-  [
-    'no basic auth',
-    'unauthorized',
-    'denied',
-    'forbidden',
-    'authorization failed',
-    'not found',
-    'manifest unknown',
-    'no match for platform',
-    'invalid reference',
-    'policy of Never',
-    '"localhost/',
-  ].join('|'),
-  'i',
-);
-
-/** A kubelet waits only a second for a pull Secret, and then tries without it. */
-function hasPulledOnceWithoutSecret(object: string, events: readonly WorkloadEvent[]): boolean {
-  const own = events.filter(({ involvedObject }) => object === `pod/${involvedObject.name}`);
-  const pulls = own.filter(({ message }) => message?.startsWith('Failed to pull image'));
-  return (
-    own.some(({ reason }) => reason === 'FailedToRetrieveImagePullSecret') &&
-    pulls.reduce((sum, { count = 1 }) => sum + count, 0) < 2
-  );
-}
-
-/**
- * Whether retrying cannot help. A registry that is unreachable, or a quota that is used up, can
- * recover.
- */
-export const isPermanent = (
-  { object, reason, detail }: PodProblem,
-  events: readonly WorkloadEvent[],
-): boolean =>
-  reason === 'ErrImagePull'
-    ? REJECTED_PULL.test(detail) && !hasPulledOnceWithoutSecret(object, events)
-    : reason === 'FailedCreate' && detail.includes('violates PodSecurity');
-
-/**
- * Whether the problem is that of the Job or of one of its pods, whose names start with the Job's.
- */
-export const concerns = ({ object }: PodProblem, { metadata: { name } }: Workload): boolean =>
-  object === `job/${name}` || object.startsWith(`pod/${name}-`);

@@ -6,7 +6,8 @@ export const SKIP_AWAIT = { 'pulumi.com/skipAwait': 'true' };
 /** The next update recreates a failed Job. */
 export const RETRY_FAILED = { 'pulumi.com/replaceUnready': 'true' };
 
-export const JOB_TIMEOUT = { customTimeouts: { create: '20m' } };
+export const JOB_TIMEOUT_MS = 20 * 60_000;
+export const JOB_TIMEOUT = { customTimeouts: { create: `${JOB_TIMEOUT_MS / 60_000}m` } };
 
 /**
  * For an object that keeps its name, or can return to an earlier one: creating it first would fail
