@@ -69,7 +69,7 @@ test('the password of an import is only in a Secret that the Job owns', async ()
 test.each(['Complete', 'Failed'])('the Secret is deleted once the Job is %s', async (ending) => {
   const { calls, run } = namespaceWith({ ending });
   await run('backup import', IMPORT).catch(() => {});
-  expect(calls.slice(1)).toEqual(['create job', 'create secret', 'get job', 'delete secret']);
+  expect(calls.slice(2)).toEqual(['create job', 'create secret', 'get job', 'delete secret']);
 });
 
 test('the Job is deleted, and the permission named, if the Secret cannot be created', async () => {

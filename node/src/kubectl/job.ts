@@ -12,6 +12,7 @@ import {
   secretReferences,
   type SecretVariables,
 } from './job-secret.ts';
+import { podTemplateOf, type PodTemplate } from './job-template.ts';
 import type { Kubectl } from './kubectl.ts';
 import { findPodProblems, podProblemPrinter } from './pod-watch.ts';
 import { jobState, type Job, type PrintedPod } from './objects.ts';
@@ -27,31 +28,6 @@ const START_LIMIT_MS = 10 * 60_000;
 const toleratedMs = ({ reason }: PodProblem): number =>
   reason === 'Unschedulable' ? 5 * 60_000 : reason === 'FailedCreate' ? 5_000 : 30_000;
 const JOB_NAME_LABEL = 'batch.kubernetes.io/job-name';
-
-/** For a missing CronJob, by the end of its name. */
-const FIXES: Partial<Record<string, string>> = {
-  backup: 'set backup.enabled=true and deploy',
-  secondary: 'set backup.enabled=true and backup.secondary.destination, and deploy',
-};
-
-export interface PodTemplate {
-  readonly metadata?: { readonly labels?: Record<string, string> };
-  readonly spec: {
-    readonly containers: readonly {
-      readonly env?: readonly { readonly name: string }[];
-      readonly volumeMounts?: readonly { readonly name: string }[];
-    }[];
-    readonly volumes?: readonly {
-      readonly name: string;
-      readonly persistentVolumeClaim?: object;
-    }[];
-  };
-}
-
-export interface CronJob {
-  readonly metadata: { readonly name: string };
-  readonly spec: { readonly jobTemplate: { readonly spec: { readonly template: PodTemplate } } };
-}
 
 export interface JobOutcome {
   readonly name: string;
@@ -77,7 +53,7 @@ export async function runJob(
   { onProblem, onLog }: JobListener,
 ): Promise<JobOutcome> {
   const { title, args, secrets, isReadOnly = false } = task;
-  const template = await podTemplateOf(kubectl, `${cluster}-${cronJobOf(task)}`);
+  const template = await podTemplateOf(kubectl, cluster, cronJobOf(task), onProblem);
   const job = jobOf(template, args, `${cluster}-${title}`, secrets);
   const name = await startJob(kubectl, job, onProblem, secrets);
   const follower = followLog(kubectl, name, onLog);
@@ -88,14 +64,6 @@ export async function runJob(
   const log = follower.complete(await logOf(kubectl, name));
   if (isReadOnly) await kubectl.try(['delete', 'job', name, '--wait=false']);
   return { name, succeeded, log };
-}
-
-/** @throws Problem if the CronJob does not exist */
-export async function podTemplateOf(kubectl: Kubectl, cronJob: string): Promise<PodTemplate> {
-  const found = await kubectl.get<CronJob>('cronjob', cronJob);
-  if (found !== undefined) return found.spec.jobTemplate.spec.template;
-  const fix = FIXES[cronJob.split('-').at(-1) ?? ''] ?? 'deploy again';
-  throw new Problem(`CronJob ${cronJob} not found in namespace ${kubectl.namespace}: ${fix}.`);
 }
 
 /**

@@ -1,7 +1,7 @@
 // Finds what prevents a cluster's pods from running, including pods that its CronJobs have yet to
 // create.
 import { rejectedPod, type PodProblem } from '../kubernetes/index.ts';
-import type { CronJob } from './job.ts';
+import type { CronJob } from './job-template.ts';
 import type { Kubectl } from './kubectl.ts';
 import { selectorOf } from './member-pod.ts';
 import { findPodProblems } from './pod-watch.ts';

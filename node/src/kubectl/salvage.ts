@@ -9,7 +9,8 @@ import type { Command } from '../terminal/program.ts';
 import { claimOfPod } from '../kubernetes/volume-marks.ts';
 import { CONFIRM_FLAGS } from './change-flags.ts';
 import type { Target } from './cluster-operations.ts';
-import { podTemplateOf, type NewJob } from './job.ts';
+import { podTemplateOf } from './job-template.ts';
+import type { NewJob } from './job.ts';
 import { runVisibly } from './kubectl.ts';
 import type { PrintedSet } from './objects.ts';
 import { confirmed, type Screen } from './screen.ts';
@@ -41,7 +42,7 @@ export const salvageCommand = (find: () => Promise<Target>, screen: Screen): Com
 
 async function salvage(target: Target, pods: readonly string[], flags: Flags, screen: Screen) {
   const { name, kubectl } = target;
-  const plan = await planOf(target, pods, resolve(flags.text('directory')));
+  const plan = await planOf(target, pods, resolve(flags.text('directory')), screen);
   screen.line(`Salvage cluster ${name} in namespace ${kubectl.namespace}:`);
   screen.line('  1. Stop all members. They stay stopped afterwards.');
   screen.line(`  2. Copy the data of ${[...plan.readers.keys()].join(', ')} to ${plan.directory}.`);
@@ -68,11 +69,16 @@ async function salvage(target: Target, pods: readonly string[], flags: Flags, sc
  * Finds what would fail while the members still run.
  * @throws Problem
  */
-async function planOf(target: Target, wanted: readonly string[], directory: string): Promise<Plan> {
+async function planOf(
+  target: Target,
+  wanted: readonly string[],
+  directory: string,
+  screen: Screen,
+): Promise<Plan> {
   const { name, kubectl } = target;
   if ((await readdir(directory).catch(() => [])).length > 0)
     throw new Problem(`${directory} is not empty. Choose another --directory.`);
-  const template = await podTemplateOf(kubectl, `${name}-backup`);
+  const template = await podTemplateOf(kubectl, name, 'backup', screen.line);
   const replicas = (await kubectl.get<PrintedSet>('statefulset', name))?.spec.replicas ?? 0;
   // Not by label, which claims from another chart lack.
   const claims = await kubectl.run(['get', 'pvc', '-o', 'jsonpath={.items[*].metadata.name}']);

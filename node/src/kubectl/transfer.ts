@@ -4,7 +4,8 @@ import { once } from 'node:events';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Problem } from '../terminal/problem.ts';
-import { jobOf, startJob, type NewJob, type PodTemplate } from './job.ts';
+import type { PodTemplate } from './job-template.ts';
+import { jobOf, startJob, type NewJob } from './job.ts';
 import type { Kubectl } from './kubectl.ts';
 
 const MOUNT_PATH = '/var/lib/salvage';

@@ -18,6 +18,7 @@ export type * from './kit-file.ts';
 export * from './permanent-problems.ts';
 export * from './placement-labels.ts';
 export * from './pod-problems.ts';
+export * from './previous-template.ts';
 export * from './progress-secret.ts';
 export { parseQuantity } from './quantity.ts';
 export * from './resources.ts';

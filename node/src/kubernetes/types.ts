@@ -144,6 +144,11 @@ export interface StatefulSet extends KubernetesObject {
   };
 }
 
+/** A pod template that a StatefulSet has had. */
+export interface ControllerRevision extends KubernetesObject {
+  readonly data?: { readonly spec?: { readonly template?: PodTemplate } };
+}
+
 export interface PersistentVolumeClaim extends KubernetesObject {
   readonly spec?: {
     readonly accessModes?: readonly string[];
