@@ -54,7 +54,7 @@ it('there is no diff for a size that the API server normalizes, or for an adopte
   edit('"8.5Gi"', '"8704Mi"');
   await expectNoDiff(cluster, values);
   // The first rollout has not finished.
-  edit('"progressDeadlineSeconds"', '"replicas":1,"progressDeadlineSeconds"');
+  edit('"strategy":{"type":"Recreate"}', '"replicas":1,"strategy":{"type":"Recreate"}');
   const next = { ...values, image: { tag: 'next' } };
   for (const gates of [2, 1]) {
     await cluster.helm(UPGRADE, next);

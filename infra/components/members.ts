@@ -12,6 +12,7 @@ import { declareClientServices, declarePeerDiscovery } from './discovery.ts';
 import { declareDisruptionBudget } from './disruption-budget.ts';
 import { sameVolumes, warnOfClass } from './workarounds/existing.ts';
 import { DELETE_FIRST, DISPOSABLE, TEMPORARY } from './workarounds/provider-options.ts';
+import { AWAIT_RESULT, awaitMembers, rolledOut } from './workarounds/rollout-result.ts';
 import type { Settings } from './settings/index.ts';
 
 /** @returns the client Service, which is created when the members are ready */
@@ -27,7 +28,7 @@ export function declareMembers(
   const moving = config.storage.generation > 1 && MOVING;
   const members = new k8s.apps.v1.StatefulSet(
     `${name}-stateful-set`,
-    from(hasBootstrap(config) ? bootstrappedStatefulSet : statefulSet),
+    from(hasBootstrap(config) ? bootstrappedStatefulSet : statefulSet, awaitMembers),
     { ...opts, dependsOn: needed, ...MEMBERS, ...moving },
   );
   const claim = members.spec.apply((spec) => spec?.volumeClaimTemplates?.[0]?.spec);
@@ -40,13 +41,14 @@ export function declareMembers(
       claim,
     );
 
-  const running = { ...opts, dependsOn: [sameVolumes(members, settings)] };
-  new k8s.apps.v1.Deployment(`${name}-deployment-rollout`, from(rolloutGate, GATE_OPEN), {
-    ...running,
-    ...GATE,
-    ...moving,
-  });
-  return declareClientServices(name, settings, running);
+  const gate = new k8s.apps.v1.Deployment(
+    `${name}-deployment-rollout`,
+    from(rolloutGate, AWAIT_RESULT),
+    { ...opts, dependsOn: [sameVolumes(members, settings)], ...GATE, ...moving },
+  );
+  // The gate is replaced with each template, so the Services wait for it without depending on it.
+  const updated = rolledOut(gate, config.name).then(() => members);
+  return declareClientServices(name, settings, { ...opts, dependsOn: [updated] });
 }
 
 function declarePrerequisites(
@@ -84,13 +86,9 @@ const MEMBERS = {
   // The field is immutable, so the provider would replace the StatefulSet and stop every member.
   // The reconciler expands and replaces volumes instead.
   ignoreChanges: ['spec.volumeClaimTemplates'],
-  // A rolling update waits for each member to catch up before the next.
+  // A new member copies the database before it is available.
   customTimeouts: { create: '20m', update: '40m' },
 };
 
-/**
- * The provider can take a StatefulSet's status from before an update for its result. The
- * reconciler scales the gate to zero only when the rollout has finished.
- */
-const GATE_OPEN = { 'pulumi.com/waitFor': 'jsonpath={.spec.replicas}=0' };
+/** A rolling update waits for each member to catch up before the next. */
 const GATE = { customTimeouts: { create: '40m', update: '40m' }, ...DELETE_FIRST, ...TEMPORARY };

@@ -67,13 +67,20 @@ function memberRules(setup: ClusterSetup): PolicyRule[] {
 function reconcileRules(setup: ClusterSetup): PolicyRule[] {
   const { statefulSet, headless, config, record, policy, status, backupStatus, reconciler } =
     namesOf(setup);
-  const { ca, serverTls, peerTls, clientTls, backup, secondary } = namesOf(setup);
+  const { ca, serverTls, peerTls, clientTls, backup, secondary, archive } = namesOf(setup);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
   const withTrial = [...pods, trialPodName(statefulSet)];
   const builtInCa = setup.config.tls.issuer === 'self' ? [ca] : [];
   return [
     rule('apps', 'statefulsets', ['get', 'watch', 'patch'], [statefulSet]),
-    rule('apps', 'deployments', ['get', 'watch', 'patch'], [rolloutGateName(setup)]),
+    rule(
+      'apps',
+      'deployments',
+      ['get', 'watch', 'patch'],
+      [rolloutGateName(setup), reconciler, archive],
+    ),
+    // It ends the Jobs that a failed pod template leaves stuck, whose names are not fixed.
+    rule('batch', 'jobs', ['list', 'patch']),
     rule('coordination.k8s.io', 'leases', ['create']),
     rule('coordination.k8s.io', 'leases', ['get', 'update'], [reconciler]),
     rule('', 'pods', ['get', 'patch', 'delete'], withTrial),

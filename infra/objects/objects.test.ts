@@ -445,13 +445,14 @@ describe('rights', () => {
       ({ resources, resourceNames, verbs }) => ({ resources, resourceNames, verbs }),
     );
 
-  it('are limited to named objects, except for create, list and Events', () => {
+  it('are limited to named objects, except for create, list and kinds with generated names', () => {
+    const generated = ['["events"]', '["jobs"]', '["controllerrevisions"]'];
     for (const suffix of ['', '-reconcile', '-backup'])
       for (const { resources, resourceNames, verbs } of rulesOf(
         { backup: { enabled: true } },
         suffix,
       ))
-        if (resourceNames === undefined && JSON.stringify(resources) !== '["events"]')
+        if (resourceNames === undefined && !generated.includes(JSON.stringify(resources)))
           expect(['["create"]', '["list"]', '["list","watch"]']).toContain(JSON.stringify(verbs));
   });
 

@@ -9,9 +9,6 @@ import { rolloutGateName } from './stateful-set.ts';
 import type { Manifest, PodSpec } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 
-/** After this time kstatus and Argo CD report the rollout as failed. */
-const DEADLINE_SECONDS = 2_400;
-
 export function rolloutGate(setup: ClusterSetup): Manifest<'Deployment'> {
   const name = rolloutGateName(setup);
   const labels = { [ROLLOUT_GATE]: name };
@@ -26,8 +23,8 @@ export function rolloutGate(setup: ClusterSetup): Manifest<'Deployment'> {
     kind: 'Deployment',
     metadata: metadataOf(setup, name, 'rollout'),
     spec: {
-      // `replicas` is omitted, so it defaults to 1 and scaling to zero does not count as drift.
-      progressDeadlineSeconds: DEADLINE_SECONDS,
+      // The reconciler sets `replicas` and `progressDeadlineSeconds`. They are omitted, so that
+      // does not count as drift.
       strategy: { type: 'Recreate' },
       selector: { matchLabels: { ...selectorOf(setup, 'rollout'), ...labels } },
       template: podTemplate(setup, 'rollout', pod, { labels }),

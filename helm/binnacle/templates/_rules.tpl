@@ -48,7 +48,10 @@ Kubernetes allows it.
 {{- $pods = append $pods (printf "%s-trial" $name) -}}
 {{ include "binnacle.rule" (list "apps" "statefulsets" "get watch patch" $name) }}
 {{- $gate := include "binnacle.rolloutGate" . }}
-{{ include "binnacle.rule" (list "apps" "deployments" "get watch patch" $gate) }}
+{{ include "binnacle.rule" (list "apps" "deployments" "get watch patch"
+      $gate (printf "%s-reconciler" $name) (printf "%s-archive" $name)) }}
+{{- /* It ends the Jobs that a failed pod template leaves stuck, whose names are not fixed. */}}
+{{ include "binnacle.rule" (list "batch" "jobs" "list patch") }}
 {{ include "binnacle.rule" (list "coordination.k8s.io" "leases" "create") }}
 {{- $lease := printf "%s-reconciler" $name }}
 {{ include "binnacle.rule" (list "coordination.k8s.io" "leases" "get update" $lease) }}

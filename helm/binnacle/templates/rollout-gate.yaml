@@ -31,7 +31,6 @@ spec:
   {{- if ne $name $current }}
   replicas: 0
   {{- end }}
-  progressDeadlineSeconds: 2400
   strategy:
     type: Recreate
   selector:

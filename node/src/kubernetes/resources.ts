@@ -5,6 +5,7 @@ import type {
   CoreEvent,
   Deployment,
   EndpointSlice,
+  Job,
   KubernetesObject,
   Lease,
   PersistentVolumeClaim,
@@ -55,6 +56,7 @@ export const PERSISTENT_VOLUME_CLAIMS = resource<PersistentVolumeClaim>(
 );
 export const DEPLOYMENTS = resource<Deployment>('apps', 'v1', 'Deployment', 'deployments');
 export const STATEFUL_SETS = resource<StatefulSet>('apps', 'v1', 'StatefulSet', 'statefulsets');
+export const JOBS = resource<Job>('batch', 'v1', 'Job', 'jobs');
 export const CRON_JOBS = resource<
   KubernetesObject & { readonly status?: { readonly lastSuccessfulTime?: string } }
 >('batch', 'v1', 'CronJob', 'cronjobs');

@@ -9,6 +9,9 @@ export const HELD_PARTITION = 1_000;
  */
 export const ROLLOUT_GATE = 'binnacle.dev/rollout-gate';
 
+/** An annotation of the gate with a `RolloutResult`, absent while the rollout is in progress. */
+export const ROLLOUT_RESULT = 'binnacle.dev/rollout-result';
+
 /** A StatefulSet annotation with the lowest ordinal to update: `rollout.partition`, or the user's. */
 export const USER_PARTITION = 'binnacle.dev/partition';
 

@@ -4,9 +4,9 @@
 import type { KubernetesApi, ObjectName } from './api.ts';
 import { releaseFieldOwnership } from './field-owners.ts';
 import { DEPLOYMENTS } from './resources.ts';
-import { ROLLOUT_GATE } from './rollout-fields.ts';
+import { ROLLOUT_GATE, ROLLOUT_RESULT } from './rollout-fields.ts';
 import { userPartition } from './rollout-strategy.ts';
-import type { StatefulSet } from './types.ts';
+import type { ObjectMeta, StatefulSet } from './types.ts';
 
 /** Whether all pods are ready and every pod due for an update has the newest template. */
 export function isRolledOut(set: StatefulSet): boolean {
@@ -22,6 +22,23 @@ export function isRolledOut(set: StatefulSet): boolean {
 /** The gate for the StatefulSet's current template, or undefined if the manifest has none. */
 export function gateOf({ metadata }: StatefulSet): string | undefined {
   return metadata.annotations?.[ROLLOUT_GATE];
+}
+
+export interface RolloutResult {
+  /** The StatefulSet's revision that it refers to. */
+  readonly revision: string;
+  /** Absent if the rollout has succeeded. */
+  readonly failure?: string;
+}
+
+export function rolloutResultOf(gate: Pick<ObjectMeta, 'annotations'>): RolloutResult | undefined {
+  try {
+    const result = JSON.parse(gate.annotations?.[ROLLOUT_RESULT] ?? '') as RolloutResult; // checked below
+    const isValid = [result.revision, result.failure ?? ''].every((one) => typeof one === 'string');
+    return isValid ? result : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** @throws KubernetesError */

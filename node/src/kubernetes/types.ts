@@ -104,7 +104,22 @@ export interface Pod extends KubernetesObject {
 }
 
 export interface Deployment extends KubernetesObject {
-  readonly spec?: { readonly replicas?: number };
+  readonly spec?: { readonly replicas?: number; readonly progressDeadlineSeconds?: number };
+  readonly status?: { readonly conditions?: readonly Condition[] };
+}
+
+export interface Job extends KubernetesObject {
+  readonly spec?: {
+    readonly backoffLimit?: number;
+    readonly activeDeadlineSeconds?: number;
+    readonly ttlSecondsAfterFinished?: number;
+    readonly template?: PodTemplate;
+  };
+  readonly status?: {
+    readonly ready?: number;
+    readonly succeeded?: number;
+    readonly conditions?: readonly Condition[];
+  };
 }
 
 export interface Container {

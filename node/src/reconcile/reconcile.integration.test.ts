@@ -283,6 +283,7 @@ it('makes only requests that its rules allow', async () => {
     'services',
     'events',
     'deployments',
+    'jobs',
     'leases',
     'leases',
   ]);

@@ -12,17 +12,17 @@ import type { Config, Installer } from './installer.ts';
 export const HELM_WAIT = ['--wait', '--wait-for-jobs', `--timeout=${LIMIT_MS}ms`];
 
 export class Helm implements Installer {
+  readonly program: 'helm' | 'helm4';
   readonly #namespace: Namespace;
-  readonly #program: string;
   #release: string[] = [];
 
   constructor(namespace: Namespace, program: 'helm' | 'helm4') {
     this.#namespace = namespace;
-    this.#program = oracle(program);
+    this.program = program;
   }
 
   run(...args: string[]): Promise<string> {
-    return this.#namespace.asUser(this.#program, args);
+    return this.#namespace.asUser(oracle(this.program), args);
   }
 
   configure(config: Config, version: Version): void {

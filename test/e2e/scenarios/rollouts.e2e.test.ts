@@ -6,10 +6,9 @@ import { LAST_RELEASE } from '../cluster/releases.ts';
 import { until } from '../commands.ts';
 import { Helm } from '../installers/helm.ts';
 import type { Config } from '../installers/installer.ts';
-import type { Pulumi } from '../installers/pulumi.ts';
 import { scenario } from '../scenario.ts';
 import { whileCordoned } from '../store/faults.ts';
-import { backUp } from '../store/operations.ts';
+import { backUp, deployMistake, restore } from '../store/operations.ts';
 import type { Store } from '../store/store.ts';
 
 const MISTAKES: [change: Config, cause: RegExp][] = [
@@ -34,15 +33,9 @@ async function untilImage(db: Store, pod: string, tag: string): Promise<void> {
   await db.oldClient.untilProgress();
 }
 
-async function deployMistake(db: Store<Helm | Pulumi>, cause: RegExp): Promise<void> {
-  const { installer, namespace } = db;
-  if (!(installer instanceof Helm))
-    return installer.killUpdate((update) => update.until((output) => cause.test(output), 90_000));
-  await assert.rejects(installer.upgrade('--wait', '--timeout=10s'), /deadline exceeded/);
-  const describe = () => namespace.asUser('kubectl', ['describe', 'statefulset', 'binnacle']);
-  await until('the Event', async () => assert.match(await describe(), cause), 90_000);
-  assert.match(await db.report('doctor'), cause);
-  await installer.run('rollback', 'binnacle');
+/** Helm 3 would keep the fields that the mistake has added. */
+async function undoMistake({ installer }: Store): Promise<void> {
+  if (installer instanceof Helm) await installer.run('rollback', 'binnacle');
 }
 
 /** Exactly the quota of restricted-namespaces.md, and one member on each of three nodes. */
@@ -61,21 +54,28 @@ async function installWithoutSlack(db: Store): Promise<void> {
   await db.install({ reconcile: { resources }, placement: { affinity } });
 }
 
-scenario('deploy four mistakes, and correct them', { all: ['helm', 'pulumi'] }, async (db) => {
-  await db.install();
-  const { config } = db;
-  const reconciler = () => db.namespace.field('lease/binnacle-reconciler', '.spec.holderIdentity');
-  const before = await reconciler();
-  for (const [change, cause] of MISTAKES) {
-    await db.step(`deploy ${JSON.stringify(change)}`, { keepsPods: true }, async () => {
-      await db.configure(change);
-      await deployMistake(db, cause);
-      assert.equal(await reconciler(), before);
-    });
-    db.config = { ...config, podSpec: {}, extraVolumes: [], extraVolumeMounts: [] };
-  }
-  await db.change({ podAnnotations: { corrected: 'yes' } });
-});
+scenario(
+  'deploy four mistakes, and correct them',
+  { all: ['helm', 'helm4', 'pulumi'] },
+  async (db) => {
+    await db.install({ backup: { enabled: true }, rollout: { startTimeoutSeconds: 30 } });
+    const { config } = db;
+    const reconciler = () =>
+      db.namespace.field('lease/binnacle-reconciler', '.spec.holderIdentity');
+    const before = await reconciler();
+    for (const [change, cause] of MISTAKES) {
+      await db.step(`deploy ${JSON.stringify(change)}`, { keepsPods: true }, async () => {
+        await db.configure(change);
+        await deployMistake(db, cause);
+        assert.equal(await reconciler(), before);
+      });
+      if (change.image !== undefined) await restore(db, await backUp(db));
+      await undoMistake(db);
+      db.config = { ...config, podSpec: {}, extraVolumes: [], extraVolumeMounts: [] };
+    }
+    await db.change({ podAnnotations: { corrected: 'yes' } });
+  },
+);
 
 scenario(
   'roll out a mistake, a new image and a restart, without spare capacity',
@@ -87,6 +87,7 @@ scenario(
     await db.step('deploy an unknown flag', { keepsPods: true }, async () => {
       await db.configure({ extraFlags: ['--no-such-flag=1'] });
       await deployMistake(db, /no-such-flag/);
+      await undoMistake(db);
     });
     db.config = config;
     await db.change(

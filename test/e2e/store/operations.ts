@@ -8,6 +8,7 @@ import { archiveConfig, createBackupSecret, startS3 } from '../cluster/s3.ts';
 import { until } from '../commands.ts';
 import { Helm } from '../installers/helm.ts';
 import type { Config } from '../installers/installer.ts';
+import { Pulumi } from '../installers/pulumi.ts';
 import { Store, type Effects } from './store.ts';
 
 /** A restore continues this far after the backup's revision. */
@@ -133,6 +134,33 @@ export async function secondStore(db: Store): Promise<Store<Helm>> {
 export async function begin(db: Store<Helm>, change: Config): Promise<void> {
   await db.configure(change);
   await db.installer.upgrade();
+}
+
+/** Deploys the configured values. The tool must fail by itself, and the cause must be reported. */
+export async function deployMistake(db: Store, cause: RegExp): Promise<void> {
+  const { installer, namespace } = db;
+  if (installer instanceof Pulumi) {
+    await assert.rejects(installer.deploy(), cause);
+    assert.doesNotMatch(await installer.run('stack', 'export'), /pending_operations/);
+    return;
+  }
+  assert.ok(installer instanceof Helm, 'only Helm and Pulumi exit with a result');
+  if (installer.program === 'helm4') {
+    await assert.rejects(installer.deploy(), ({ message }: Error) => {
+      assert.match(message, /binnacle-rollout-.* Failed, message: Progress deadline exceeded/);
+      assert.doesNotMatch(message, /context deadline exceeded/);
+      return true;
+    });
+  } else {
+    // Helm 3 only waits until its timeout, so the manual has kubectl wait instead.
+    await assert.rejects(installer.upgrade('--wait', '--timeout=10s'), /deadline exceeded/);
+    const gates = ['deployment', '-l=app.kubernetes.io/component=rollout'];
+    const status = namespace.asUser('kubectl', ['rollout', 'status', ...gates]);
+    await assert.rejects(status, /exceeded its progress deadline/);
+  }
+  const describe = () => namespace.asUser('kubectl', ['describe', 'statefulset', 'binnacle']);
+  await until('the Event', async () => assert.match(await describe(), cause));
+  assert.match(await db.report('status'), cause);
 }
 
 /** Another name for the default StorageClass. */

@@ -33,7 +33,8 @@ function expectServing(world: World, image: string): void {
 }
 
 async function expectRolledOut(world: World, image: string, limitSeconds = 900): Promise<void> {
-  for (let waited = 0; waited < limitSeconds && !world.isGateOpen; waited++) await world.run(1);
+  const hasSucceeded = () => world.result !== undefined && world.result.failure === undefined;
+  for (let waited = 0; waited < limitSeconds && !hasSucceeded(); waited++) await world.run(1);
   expectServing(world, image);
   expect(world.isGateOpen).toBe(true);
 }
@@ -46,6 +47,7 @@ test.each(FAILURES.flatMap((failure) => [3, 1].map((members) => [...failure, mem
     await world.run(180);
     expectServing(world, 'v1');
     expect(messageOf(world)).toMatch(cause);
+    expect(world.result?.failure).toMatch(cause);
     expect(world.events.at(-1)).toEqual({ reason: 'RolloutFailed', message: messageOf(world) });
     expect([count(world, 'MemberUpdated'), world.isGateOpen]).toEqual([1, false]);
 

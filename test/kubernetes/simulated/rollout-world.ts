@@ -6,6 +6,7 @@ import {
   ROLLOUT_GATE,
   STATEFUL_SETS,
   revisionOf,
+  rolloutResultOf,
 } from '../../../node/src/kubernetes/index.ts';
 import { RolloutTask } from '../../../node/src/reconcile/rollout/task.ts';
 import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
@@ -74,6 +75,11 @@ export class World {
 
   get isGateOpen() {
     return this.cluster.api.peek(DEPLOYMENTS, GATE)?.spec?.replicas === 0;
+  }
+
+  /** What the deployment tools are told. */
+  get result() {
+    return rolloutResultOf(this.cluster.api.peek(DEPLOYMENTS, GATE)?.metadata ?? {});
   }
 
   reasons = () => this.events.map(({ reason }) => reason);

@@ -13,9 +13,10 @@ const updatedCount = (state: Observed): number =>
 export const progressOf = (state: Observed): string =>
   `${updatedCount(state)} of ${state.members.length} members updated`;
 
-export function trialOutcome(state: Observed, { verdict, cause }: TrialResult): Outcome {
+export function trialOutcome(state: Observed, trial: TrialResult): Outcome {
+  const { verdict, cause, mayResolve = false } = trial;
   const pod = `pod ${trialPodName(state.kit.name)}`;
-  if (verdict === 'failed')
+  if (verdict === 'failed' && !mayResolve)
     return failed(`the new pod template failed in ${pod}, so no member is stopped: ${cause}`);
   const text = waitingText(`${pod} has checked the new template`, cause === '' ? [] : [cause]);
   return progressing(`${progressOf(state)}; ${text}`);

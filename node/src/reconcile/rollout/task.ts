@@ -12,6 +12,7 @@ import {
   type ObjectName,
 } from '../../kubernetes/index.ts';
 import { assertUnchanged } from '../fence.ts';
+import { endInstallerJobs } from '../jobs.ts';
 import { wakeController } from '../pods.ts';
 import {
   WaitTimer,
@@ -38,6 +39,7 @@ import { outdatedSlots, planRollout, type Replace, type RollBack } from './plan.
 import type { Proof } from './proof.ts';
 import { Prover, type ProverDeps } from './prover.ts';
 import { writeRecords, type Failure, type Records } from './record.ts';
+import { reportResult } from './result.ts';
 import { runTrial } from './trial.ts';
 
 /** The controller recreates a pod sooner than this, unless it is rejected. */
@@ -46,6 +48,12 @@ const MISSING_POD_MS = 5_000;
 const HELD_AFTER_MS = 30_000;
 
 type Deps = ProverDeps & Pick<TaskDeps, 'queryPod' | 'emitEvent'>;
+
+const isProven = (state: Observed, proof: Proof): boolean =>
+  isRolledOut(state.set) && outdatedSlots(state).length === 0 && proof.kind === 'passed';
+
+const hasSucceeded = (state: Observed, proof: Proof): boolean =>
+  isProven(state, proof) && unhealthyAmong(state.members, state).length === 0;
 
 export class RolloutTask implements Task {
   private readonly deps: Deps;
@@ -88,8 +96,16 @@ export class RolloutTask implements Task {
     await releaseFieldOwnership(api, kit, set);
     const unfinished = await this.updateGate(state, proof, isStarved);
     if (isStarved) await this.wake(kit, missingMs);
-    if (isRollingBack) return rollbackOutcome(state, proof, step);
-    if (step.kind === 'await-trial') return trialOutcome(state, trial);
+    const setback = isRollingBack
+      ? rollbackOutcome(state, proof, step)
+      : step.kind === 'await-trial' && trialOutcome(state, trial);
+    if (setback && setback.reason === 'Failed') {
+      await reportResult(this.deps, state, { failure: setback.message });
+      await endInstallerJobs(this.deps, kit);
+      return setback;
+    }
+    await reportResult(this.deps, state, hasSucceeded(state, proof) ? 'succeeded' : 'unfinished');
+    if (setback) return setback;
     if (step.kind === 'wait') return this.wait(step, state);
     this.held.reset();
     return unfinished ?? finalOutcome(state);
@@ -191,9 +207,9 @@ export class RolloutTask implements Task {
     if (name === undefined) return undefined;
     const gate = { namespace: kit.namespace, name };
     const isDue = outdatedSlots(state).length > 0;
-    const isFinished = isRolledOut(set) && !isDue && proof.kind === 'passed';
+    const isFinished = isProven(state, proof);
     const causes = unhealthyAmong(members, state).map(({ text }) => text);
-    if (isStarved || (isFinished && causes.length === 0)) await setGate(api, gate, 'open');
+    if (isStarved || hasSucceeded(state, proof)) await setGate(api, gate, 'open');
     else if (isDue && members.every(({ pod }) => pod)) await setGate(api, gate, 'closed');
     else if (isFinished && (await isGateClosed(api, gate)))
       return progressing(`${progressOf(state)}; ${waitingText('all are healthy', causes)}`);

@@ -2,6 +2,7 @@
 // of starting a member.
 import {
   TRIAL_RESOURCES,
+  isPermanent,
   memberContainerOf,
   podProblems,
   trialPodName,
@@ -14,6 +15,7 @@ import {
 } from '../../kubernetes/index.ts';
 import { controlledBy } from '../volumes/own-pods.ts';
 import type { Verdict } from './plan.ts';
+import { podVerdict } from './pod-verdict.ts';
 
 /** Of the failed check's output. */
 const SHOWN_LINES = 3;
@@ -22,6 +24,8 @@ export interface TrialResult {
   readonly verdict: Verdict;
   /** Why it has not passed, or ''. */
   readonly cause: string;
+  /** It has failed so far, but a Secret or a node may still appear, so the deployment waits. */
+  readonly mayResolve?: boolean;
 }
 
 export const PASSED: TrialResult = { verdict: 'passed', cause: '' };
@@ -90,7 +94,12 @@ function withoutSleep(container: Container): Container {
   return { ...container, lifecycle };
 }
 
-export function resultOf(pod: Pod, events: readonly WorkloadEvent[], nowMs: number): TrialResult {
+export function resultOf(
+  pod: Pod,
+  events: readonly WorkloadEvent[],
+  nowMs: number,
+  startTimeoutMs: number,
+): TrialResult {
   const { state, lastState } = memberContainerOf(pod) ?? {};
   const exit = state?.terminated ?? lastState?.terminated;
   // A sidecar may need a running member, so it only has to start.
@@ -101,8 +110,21 @@ export function resultOf(pod: Pod, events: readonly WorkloadEvent[], nowMs: numb
   const output = (exit?.message ?? '').trim().split('\n').slice(-SHOWN_LINES).join(' ');
   if (exit !== undefined && exit.exitCode !== 0)
     return { verdict: 'failed', cause: output || `its check ended with ${exit.reason}` };
-  const [problem] = podProblems([pod], events, `kubectl -n ${pod.metadata.namespace}`, nowMs);
-  return problem === undefined ? PENDING : resultOfProblem(problem);
+  const kubectl = `kubectl -n ${pod.metadata.namespace}`;
+  const [problem] = podProblems([pod], events, kubectl, nowMs);
+  if (problem === undefined) return PENDING;
+  // It has as much time to start as a member.
+  const durationMs = () => nowMs - Date.parse(pod.metadata.creationTimestamp ?? '');
+  const context = {
+    proofMs: 0,
+    startTimeoutMs,
+    databaseBytes: undefined,
+    events,
+    kubectl,
+    durationMs,
+  };
+  const hasTime = podVerdict(pod, 'is not a member', context).kind === 'pending';
+  return { ...resultOfProblem(problem), mayResolve: hasTime && !isPermanent(problem, events) };
 }
 
 /** A lack of capacity says nothing about the template, and a member would bring its own share. */

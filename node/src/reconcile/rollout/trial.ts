@@ -1,8 +1,10 @@
 // Runs a trial pod for as long as the newest template is unproven, and reports its result.
 import {
   CONFIG_MAPS,
+  DEFAULT_START_TIMEOUT_SECONDS,
   EVENTS,
   PODS,
+  START_TIMEOUT_SECONDS,
   isKubernetesError,
   isOutdated,
   isReady,
@@ -58,7 +60,9 @@ export async function runTrial(
   const isPending = pod.status?.phase === 'Pending';
   const { namespace } = kit;
   const events = isPending ? await api.list(EVENTS, { namespace, fieldSelector }) : [];
-  const result = resultOf(pod, events, now().getTime());
+  const timeoutSeconds = set.metadata.annotations?.[START_TIMEOUT_SECONDS];
+  const startTimeoutMs = 1_000 * (Number(timeoutSeconds) || DEFAULT_START_TIMEOUT_SECONDS);
+  const result = resultOf(pod, events, now().getTime(), startTimeoutMs);
   const isInTheWay = isStarved && result.verdict === 'pending';
   if (!isNewest(pod) || isLost || isInTheWay || (!isNeeded && members.every((one) => one.pod))) {
     await api.delete(PODS, place, { uid: pod.metadata.uid ?? '' });

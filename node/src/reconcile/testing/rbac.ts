@@ -31,6 +31,7 @@ export function rbacRulesOf(kit: KitFile, gate = `${kit.name}-rollout`): Rule[] 
   const pods = [...ordinals.map((i) => podName(kit, i)), trialPodName(kit.name)];
   const leaves = Object.values(secretNames(kit));
   const cronJobs = [`${kit.name}-backup`, `${kit.name}-secondary`];
+  const deployments = [gate, `${kit.name}-reconciler`, `${kit.name}-archive`];
   const isOwn = kit.tls.issuer === 'self';
   const reissues = kit.tls.issuer === 'cert-manager' ? ['delete'] : [];
   const core = (resources: string, verbs: string[], resourceNames?: string[]): Rule => ({
@@ -76,7 +77,8 @@ export function rbacRulesOf(kit: KitFile, gate = `${kit.name}-rollout`): Rule[] 
       : [{ ...core('cronjobs', ['get'], cronJobs), apiGroups: ['batch'] }]),
     core('events', ['create', 'patch', 'list']),
     { ...core('statefulsets', ['get', 'watch', 'patch'], [kit.name]), apiGroups: ['apps'] },
-    { ...core('deployments', ['get', 'watch', 'patch'], [gate]), apiGroups: ['apps'] },
+    { ...core('deployments', ['get', 'watch', 'patch'], deployments), apiGroups: ['apps'] },
+    { ...core('jobs', ['list', 'patch']), apiGroups: ['batch'] },
     { ...core('leases', ['create']), apiGroups: [LEASES.group] },
     { ...core('leases', ['get', 'update'], [`${kit.name}-reconciler`]), apiGroups: [LEASES.group] },
   ];
