@@ -3,7 +3,7 @@
 import { providedSecrets } from '../../node/src/cluster-config/provided-secrets.ts';
 import { issuedSecretName, reissuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
 import { progressSecret } from '../../node/src/kubernetes/progress-secret.ts';
-import { trialPodName } from '../../node/src/kubernetes/rollout-fields.ts';
+import { fallbackJobName, trialPodName } from '../../node/src/kubernetes/rollout-fields.ts';
 import { SPARE_ORDINAL, claimOfPod } from '../../node/src/kubernetes/volume-marks.ts';
 import { clientEntries, hasClients } from '../../node/src/cluster-config/clients.ts';
 import { managesCa } from '../../node/src/cluster-config/tls.ts';
@@ -88,7 +88,12 @@ function reconcileRules(setup: ClusterSetup): PolicyRule[] {
     rule('', 'pods', ['create'], withTrial),
     rule('', 'services', ['get'], [headless]),
     ...(setup.config.backup.enabled
-      ? [rule('batch', 'cronjobs', ['get'], [backup, secondary])]
+      ? [
+          rule('batch', 'cronjobs', ['get'], [backup, secondary]),
+          // After a failed rollout, it runs their backups with the members' previous settings.
+          rule('batch', 'jobs', ['create', 'delete'], [backup, secondary].map(fallbackJobName)),
+          rule('apps', 'controllerrevisions', ['get']),
+        ]
       : []),
     rule('', 'persistentvolumeclaims', ['get', 'patch', 'delete'], pods.map(claimOfPod)),
     rule('', 'persistentvolumeclaims', ['create']),

@@ -62,6 +62,10 @@ Kubernetes allows it.
 {{- if .Values.backup.enabled }}
 {{ include "binnacle.rule" (list "batch" "cronjobs" "get"
       (printf "%s-backup" $name) (printf "%s-secondary" $name)) }}
+{{- /* After a failed rollout, it runs their backups with the members' previous settings. */}}
+{{ include "binnacle.rule" (list "batch" "jobs" "create delete"
+      (printf "%s-backup-fallback" $name) (printf "%s-secondary-fallback" $name)) }}
+{{ include "binnacle.rule" (list "apps" "controllerrevisions" "get") }}
 {{- end }}
 {{ include "binnacle.rule" (concat (list "" "persistentvolumeclaims" "get patch delete") $claims) }}
 {{ include "binnacle.rule" (list "" "persistentvolumeclaims" "create") }}

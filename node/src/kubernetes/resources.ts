@@ -2,7 +2,9 @@
 import type {
   Certificate,
   ConfigMap,
+  ControllerRevision,
   CoreEvent,
+  CronJob,
   Deployment,
   EndpointSlice,
   Job,
@@ -56,10 +58,14 @@ export const PERSISTENT_VOLUME_CLAIMS = resource<PersistentVolumeClaim>(
 );
 export const DEPLOYMENTS = resource<Deployment>('apps', 'v1', 'Deployment', 'deployments');
 export const STATEFUL_SETS = resource<StatefulSet>('apps', 'v1', 'StatefulSet', 'statefulsets');
+export const CONTROLLER_REVISIONS = resource<ControllerRevision>(
+  'apps',
+  'v1',
+  'ControllerRevision',
+  'controllerrevisions',
+);
 export const JOBS = resource<Job>('batch', 'v1', 'Job', 'jobs');
-export const CRON_JOBS = resource<
-  KubernetesObject & { readonly status?: { readonly lastSuccessfulTime?: string } }
->('batch', 'v1', 'CronJob', 'cronjobs');
+export const CRON_JOBS = resource<CronJob>('batch', 'v1', 'CronJob', 'cronjobs');
 export const LEASES = resource<Lease>('coordination.k8s.io', 'v1', 'Lease', 'leases');
 export const CERTIFICATES = resource<Certificate>(
   'cert-manager.io',

@@ -34,3 +34,6 @@ export const TRIAL_RESOURCES = 'binnacle.dev/trial-resources';
 export const REPLACE_FIRST = 'binnacle.dev/replace-first';
 
 export const trialPodName = (cluster: string): string => `${cluster}-trial`;
+
+/** The Job that replaces a scheduled backup which a failed pod template keeps from starting. */
+export const fallbackJobName = (cronJob: string): string => `${cronJob}-fallback`;

@@ -105,7 +105,7 @@ export interface Pod extends KubernetesObject {
 
 export interface Deployment extends KubernetesObject {
   readonly spec?: { readonly replicas?: number; readonly progressDeadlineSeconds?: number };
-  readonly status?: { readonly conditions?: readonly Condition[] };
+  readonly status?: { readonly readyReplicas?: number; readonly conditions?: readonly Condition[] };
 }
 
 export interface Job extends KubernetesObject {
@@ -120,6 +120,11 @@ export interface Job extends KubernetesObject {
     readonly succeeded?: number;
     readonly conditions?: readonly Condition[];
   };
+}
+
+export interface CronJob extends KubernetesObject {
+  readonly spec?: { readonly jobTemplate?: Partial<Job> };
+  readonly status?: { readonly lastSuccessfulTime?: string };
 }
 
 export interface Container {

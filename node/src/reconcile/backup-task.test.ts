@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import {
   CONFIG_MAPS,
   CRON_JOBS,
+  JOBS,
   placeholderRecord,
   recordData,
   type KitFile,
@@ -50,7 +51,19 @@ test('a secondary whose Jobs never start is reported once its result is overdue'
   expect(api.asked.filter((one) => !isAllowed(KIT, one))).toEqual([]);
 });
 
-test('so is the first destination', async () => {
+test('a scheduled Job that does not start is reported, although the last one succeeded', async () => {
+  const { api, after } = start({ 'status.json': SUCCESS, 'secondary.json': SUCCESS }, []);
+  const creationTimestamp = new Date(START_MS).toISOString();
+  const ownerReferences = [{ kind: 'CronJob' }];
+  api.put(JOBS, { metadata: { name: 'db-backup-1', creationTimestamp, ownerReferences } });
+  expect((await after(0.01)).reason).toBe('UpToDate');
+  expect(await after(0.1)).toMatchObject({
+    reason: 'Degraded',
+    message: expect.stringContaining('Job db-backup-1 has no running pod'),
+  });
+});
+
+test('an overdue result is also reported for the first destination', async () => {
   const { after } = start({ 'secondary.json': SUCCESS }, ['db-backup']);
   expect((await after(47)).reason).toBe('Deferred');
   expect((await after(49)).message).toContain('the first backup is overdue');

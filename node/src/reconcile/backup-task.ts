@@ -4,11 +4,14 @@ import { CONFIG_MAPS, CRON_JOBS, isStandby, type KitFile } from '../kubernetes/i
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
 import { BACKUP_DUE_HOURS, storedBackupStatus } from '../wire/backup-status.ts';
+import { isScheduled, isStuck, listJobs } from './jobs.ts';
 import { deferred, degraded, upToDate, type Outcome, type Task, type TaskDeps } from './task.ts';
 import { growBackupVolume, reportGrowth } from './volumes/grow.ts';
 import { readRecord } from './volumes/observe.ts';
 
 const HOUR_MS = 3_600_000;
+/** Time to pull the image and attach the volume. */
+const JOB_START_MS = 2 * 60_000;
 
 interface Schedule {
   readonly kind: 'backup' | 'secondary backup';
@@ -29,9 +32,22 @@ export function backupTask(deps: TaskDeps): Task {
       await reportGrowth(deps, growth, isNew);
       if (growth.problems.length > 0) throw new Error(growth.problems.join('; '));
       if (await isFollowing(deps, kit)) return upToDate('paused until the standby is promoted');
-      return lastRuns(deps, kit, firstSeenMs);
+      const runs = await lastRuns(deps, kit, firstSeenMs);
+      const stuck = await stuckJobs(deps, kit);
+      return stuck.length === 0 ? runs : degraded([...stuck, runs.message].join('; '));
     },
   };
+}
+
+/** An unreadable list must not fail a deployment. */
+async function stuckJobs({ api, now }: TaskDeps, kit: KitFile): Promise<string[]> {
+  const jobs = await listJobs(api, kit, 'backup').catch(() => []);
+  return jobs
+    .filter((job) => isScheduled(job) && isStuck(job, now(), JOB_START_MS))
+    .map(
+      ({ metadata }) =>
+        `Job ${metadata.name} has no running pod. Run \`kubectl binnacle doctor\` for the cause, and delete the Job if you have corrected the configuration since`,
+    );
 }
 
 async function isFollowing({ api }: TaskDeps, kit: KitFile): Promise<boolean> {

@@ -8,7 +8,7 @@ import { Helm } from '../installers/helm.ts';
 import type { Config } from '../installers/installer.ts';
 import { scenario } from '../scenario.ts';
 import { whileCordoned } from '../store/faults.ts';
-import { backUp, deployMistake, restore } from '../store/operations.ts';
+import { backUp, backupStatus, deployMistake, restore } from '../store/operations.ts';
 import type { Store } from '../store/store.ts';
 
 const MISTAKES: [change: Config, cause: RegExp][] = [
@@ -36,6 +36,16 @@ async function untilImage(db: Store, pod: string, tag: string): Promise<void> {
 /** Helm 3 would keep the fields that the mistake has added. */
 async function undoMistake({ installer }: Store): Promise<void> {
   if (installer instanceof Helm) await installer.run('rollback', 'binnacle');
+}
+
+async function backUpAndRestore(db: Store): Promise<void> {
+  await restore(db, await backUp(db));
+  const before = (await backupStatus(db, 'status')).lastVerified.name;
+  await backUp(db, async () => {
+    await db.namespace.run('create', 'job', 'scheduled', '--from=cronjob/binnacle-backup');
+    const latest = async () => (await backupStatus(db, 'status')).lastVerified.name;
+    await until('the scheduled backup', async () => (await latest()) !== before);
+  });
 }
 
 /** Exactly the quota of restricted-namespaces.md, and one member on each of three nodes. */
@@ -69,7 +79,7 @@ scenario(
         await deployMistake(db, cause);
         assert.equal(await reconciler(), before);
       });
-      if (change.image !== undefined) await restore(db, await backUp(db));
+      if (change.image !== undefined) await backUpAndRestore(db);
       await undoMistake(db);
       db.config = { ...config, podSpec: {}, extraVolumes: [], extraVolumeMounts: [] };
     }

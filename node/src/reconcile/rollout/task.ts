@@ -28,6 +28,7 @@ import {
 import { observeCluster, type ClusterState, type Observed } from '../volumes/observe.ts';
 import { isTerminating, type Wait } from '../volumes/steps.ts';
 import { unhealthyAmong } from './evidence.ts';
+import { keepBackupsRunning } from './fallback-backups.ts';
 import {
   failureText,
   finalOutcome,
@@ -102,7 +103,8 @@ export class RolloutTask implements Task {
     if (setback && setback.reason === 'Failed') {
       await reportResult(this.deps, state, { failure: setback.message });
       await endInstallerJobs(this.deps, kit);
-      return setback;
+      const remarks = await keepBackupsRunning(this.deps, state);
+      return { ...setback, message: [setback.message, ...remarks].join('; ') };
     }
     await reportResult(this.deps, state, hasSucceeded(state, proof) ? 'succeeded' : 'unfinished');
     if (setback) return setback;

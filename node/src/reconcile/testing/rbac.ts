@@ -15,7 +15,7 @@ import {
 } from '../names.ts';
 import { issuerSecrets } from '../objects.ts';
 import type { Asked } from './memory-api.ts';
-import { LEASES, SPARE_ORDINAL, trialPodName } from '../../kubernetes/index.ts';
+import { LEASES, SPARE_ORDINAL, fallbackJobName, trialPodName } from '../../kubernetes/index.ts';
 
 /** A rule of rbac.authorization.k8s.io/v1. */
 export interface Rule {
@@ -74,7 +74,14 @@ export function rbacRulesOf(kit: KitFile, gate = `${kit.name}-rollout`): Rule[] 
       : [core('persistentvolumeclaims', ['get', 'patch'], [backupClaimName(kit)])]),
     ...(kit.backup === null
       ? []
-      : [{ ...core('cronjobs', ['get'], cronJobs), apiGroups: ['batch'] }]),
+      : [
+          { ...core('cronjobs', ['get'], cronJobs), apiGroups: ['batch'] },
+          {
+            ...core('jobs', ['create', 'delete'], cronJobs.map(fallbackJobName)),
+            apiGroups: ['batch'],
+          },
+          { ...core('controllerrevisions', ['get']), apiGroups: ['apps'] },
+        ]),
     core('events', ['create', 'patch', 'list']),
     { ...core('statefulsets', ['get', 'watch', 'patch'], [kit.name]), apiGroups: ['apps'] },
     { ...core('deployments', ['get', 'watch', 'patch'], deployments), apiGroups: ['apps'] },
