@@ -23,6 +23,14 @@ it('without cluster access, has nothing that is immutable or needs pruning', asy
   expect(ofKind(await upgradeOf([], OFFLINE), 'Job')).toHaveLength(2);
 });
 
+it('without cluster access, waits for a new pod of the reconciler when the partition changes', async () => {
+  const reconcilerWith = async (partition: number) =>
+    (await template({ ...OFFLINE, rollout: { partition } })).find(
+      ({ metadata }) => metadata.name === 'binnacle-reconciler',
+    );
+  expect(await reconcilerWith(2)).not.toEqual(await reconcilerWith(0));
+});
+
 it('makes up for scheduled runs that were missed', async () => {
   const cronJobs = ofKind(await template(OFFLINE), 'CronJob');
   expect(cronJobs).toHaveLength(2);

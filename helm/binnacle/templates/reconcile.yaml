@@ -13,7 +13,7 @@
 The Deployment takes the Job's place: each change starts a new pod, which is ready once the change
 is applied.
 */}}
-{{- $checksum := join "\n" $inputs | sha256sum | trunc 8 }}
+{{- $checksum := append $inputs (int .Values.rollout.partition) | join "\n" | sha256sum | trunc 8 }}
 {{- $_ := set $metadata.annotations "binnacle.dev/settings-checksum" $checksum }}
 {{- $_ := set (first $reconciler.containers).readinessProbe.httpGet "path" "/probe/converged" }}
 {{- end }}

@@ -1,6 +1,7 @@
 // Changing a StatefulSet field takes ownership of it for server-side apply, and Helm 4 then fails
 // with a conflict if the manifest differs. Neither the reconciler nor kubectl users intend to block the
-// next deployment, so their ownership entries are removed.
+// next deployment, so their ownership entries are removed. That also keeps a user's annotations, which
+// Pulumi would adopt from any manager named kubectl*, and then drop.
 import type { KubernetesApi, ObjectName } from './api.ts';
 import { STATEFUL_SETS, type Resource } from './resources.ts';
 import type { KubernetesObject } from './types.ts';
@@ -9,7 +10,14 @@ import type { KubernetesObject } from './types.ts';
  * `binnacle` is the user agent of members and jobs. `kubectl scale` and autoscalers are identified
  * by their subresource.
  */
-const MANAGERS = ['binnacle', 'kubectl-set', 'kubectl-edit', 'kubectl-patch', 'kubectl-rollout'];
+const MANAGERS = [
+  'binnacle',
+  'kubectl-set',
+  'kubectl-edit',
+  'kubectl-patch',
+  'kubectl-rollout',
+  'kubectl-annotate',
+];
 /** The patch races with the controller's status updates. */
 const ATTEMPTS = 4;
 
