@@ -15,6 +15,7 @@ import { storedBackupStatus } from '../wire/backup-status.ts';
 import { gatherArchiveState } from './archive-state.ts';
 import { DAMAGED, type MemberRow, type StatusModel } from './status-model.ts';
 import type { Kubectl } from './kubectl.ts';
+import { gatherLeftovers } from './leftover-claims.ts';
 import { reachablePod, selectorOf } from './member-pod.ts';
 import type { PrintedPod, PrintedSet } from './objects.ts';
 import { gatherReconcilerState } from './reconciler-state.ts';
@@ -107,13 +108,15 @@ export async function gatherStatus(
   );
   const clients = tls[CLIENT_STATE_FILE];
   const responses = findings.flatMap(({ member }) => member ?? []);
+  const members = pods
+    .map((pod) => ({ ...memberRow(pod, responses), zone: zones.get(pod.metadata.name) ?? '' }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
   return {
     name,
     image: set.spec.template.spec.containers[0]?.image ?? '',
     desired: set.spec.replicas,
-    members: pods
-      .map((pod) => ({ ...memberRow(pod, responses), zone: zones.get(pod.metadata.name) ?? '' }))
-      .sort((a, b) => (a.name < b.name ? -1 : 1)),
+    members,
+    leftovers: await gatherLeftovers(kubectl, name, set.spec.replicas, members),
     role,
     steppedDown: findings
       .find(({ state }) => state === 'stepped-down')

@@ -47,6 +47,8 @@ export interface StatusModel {
   /** Undefined if the configuration cannot be read. */
   readonly configured?: { readonly issuer: string; readonly hasBackups: boolean } | undefined;
   readonly reconciler: ReconcilerState | undefined;
+  /** The claims that scaling down has left, and the command that deletes them. */
+  readonly leftovers?: { readonly claims: readonly string[]; readonly command: string } | undefined;
   readonly backup: BackupRecord;
   /** Only with backup.secondary. */
   readonly secondary?: { readonly status: BackupRecord } | undefined;

@@ -61,6 +61,13 @@ const model: StatusModel = {
 const textOf = (more: Partial<StatusModel>): string =>
   statusLines({ ...model, ...more }, NOW, false).join('\n');
 
+test('the claims that scaling down has left', () => {
+  const leftovers = { claims: ['data-binnacle-3'], command: 'kubectl delete pvc data-binnacle-3' };
+  expect(textOf({ leftovers })).toContain(`
+  volumes     unused since scaling down: data-binnacle-3
+              to delete them: kubectl delete pvc data-binnacle-3`);
+});
+
 test('members, certificates and the last verified backup', () => {
   expect(textOf({})).toBe(`binnacle  2 of 3 members ready · localhost/binnacle:1
 

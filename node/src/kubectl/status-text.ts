@@ -86,7 +86,7 @@ function painted(line: string, { state, role }: MemberRow, color: boolean): stri
 }
 
 function upkeepLines(model: StatusModel, now: Date): Line[] {
-  const { reconciler, secondary, archive, alarms, members, clients = [] } = model;
+  const { reconciler, secondary, archive, alarms, members, leftovers, clients = [] } = model;
   const lines: Line[] = alarms.flatMap((alarm) =>
     `! ${alarm}`.split('\n').map((line): Line => [line, 'red']),
   );
@@ -101,6 +101,11 @@ function upkeepLines(model: StatusModel, now: Date): Line[] {
     lines.push(...backupResultLines(secondary.status, now, 'secondary'));
   if (archive !== undefined)
     lines.push([`archive     ${archive.summary}`, archive.isHealthy ? undefined : 'red']);
+  if (leftovers !== undefined)
+    lines.push(
+      [`volumes     unused since scaling down: ${leftovers.claims.join(', ')}`],
+      [`            to delete them: ${leftovers.command}`],
+    );
   return lines;
 }
 
