@@ -29,6 +29,18 @@ it('a post-renderer can change the image, because the same values start new Jobs
   }
 });
 
+it('the Jobs of an upgrade are deleted with the release, even if Helm has forgotten them', async () => {
+  using cluster = new LiveCluster();
+  await cluster.helm(UPGRADE, VALUES);
+  cluster.objects = cluster.objects.map((one) =>
+    one.kind === 'ConfigMap' ? { ...one, metadata: { ...one.metadata, uid: 'a1' } } : one,
+  );
+  await expectNoDiff(cluster, VALUES);
+  await cluster.helm(UPGRADE, VALUES);
+  const owned = { metadata: { ownerReferences: [{ name: 'binnacle-config', uid: 'a1' }] } };
+  expect(jobsIn(cluster)).toMatchObject([owned, owned]);
+});
+
 it('there is no diff after an upgrade, the deletion of its Jobs, or a rollback', async () => {
   using cluster = new LiveCluster();
   await cluster.helm(UPGRADE, VALUES);

@@ -54,6 +54,22 @@ and a rollback reuses the manifest of an earlier revision.
 {{- end }}
 
 {{- /*
+Helm forgets the Jobs of a failed upgrade at the next one, so Kubernetes must delete them with the
+release. The first revision has no owner to look up.
+*/}}
+{{- define "binnacle.jobOwner" -}}
+{{- $name := printf "%s-config" (include "binnacle.fullname" .) }}
+{{- $live := lookup "v1" "ConfigMap" .Release.Namespace $name | default dict }}
+{{- with and (include "binnacle.revision" .) (dig "metadata" "uid" "" $live) }}
+  ownerReferences:
+    - apiVersion: v1
+      kind: ConfigMap
+      name: {{ $name }}
+      uid: {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{- /*
 A Job, whose name ends with a hash of its spec, INPUT and the revision, because Jobs are immutable
 and run once. It has its own selector: `helm upgrade --force` replaces the object, which would
 remove a generated one.
@@ -71,6 +87,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   {{- include "binnacle.metadata" (list (first .) $name (index . 2)) | nindent 2 }}
+  {{- include "binnacle.jobOwner" (first .) }}
 spec:
   {{- toYaml $spec | nindent 2 }}
 {{- end }}

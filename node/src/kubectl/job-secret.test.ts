@@ -21,6 +21,7 @@ function namespaceWith({ ending = 'Complete', denied = '' } = {}) {
   const container = { env: [{ name: 'ETCDCTL_USER', value: 'other' }] };
   const objects: Record<string, object> = {
     cronjob: {
+      metadata: { uid: 'cron-uid' },
       spec: { jobTemplate: { spec: { template: { spec: { containers: [container] } } } } },
     },
     pods: { items: [{ metadata: { name: 'pod' }, status: { phase: 'Running' } }] },
@@ -45,6 +46,15 @@ function namespaceWith({ ending = 'Complete', denied = '' } = {}) {
   };
   return { calls, created, run };
 }
+
+test('a Job is deleted with its CronJob, and so with the release', async () => {
+  const { created, run } = namespaceWith();
+  await run('backup import', IMPORT);
+  expect(created['Job']).toHaveProperty('metadata.ownerReferences', [
+    { apiVersion: 'batch/v1', kind: 'CronJob', name: 'db-backup', uid: 'cron-uid' },
+  ]);
+  expect(created['Job']).not.toHaveProperty('spec.template.owner');
+});
 
 test('the password of an import is only in a Secret that the Job owns', async () => {
   const { created, run } = namespaceWith();

@@ -23,7 +23,10 @@ test.each([
   const usual = { pods: [OLD], currentRevision: 'db-1', container: 'binnacle', denied: '' };
   const { pods, currentRevision, container, denied } = { ...usual, ...change };
   const objects: Record<string, object> = {
-    cronjob: { spec: { jobTemplate: { spec: { template: templateWith('new', 'backup') } } } },
+    cronjob: {
+      metadata: {},
+      spec: { jobTemplate: { spec: { template: templateWith('new', 'backup') } } },
+    },
     statefulset: {
       metadata: { name: 'db' },
       spec: { template: templateWith('new') },

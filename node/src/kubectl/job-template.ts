@@ -20,6 +20,8 @@ const FIXES: Partial<Record<string, string>> = {
 };
 
 export interface PodTemplate {
+  /** The CronJob that it comes from. Kubernetes deletes a Job with it, and so with the release. */
+  readonly owner?: object;
   readonly metadata?: { readonly labels?: Record<string, string> };
   readonly spec: {
     readonly containers: readonly {
@@ -34,7 +36,7 @@ export interface PodTemplate {
 }
 
 export interface CronJob {
-  readonly metadata: { readonly name: string };
+  readonly metadata: { readonly name: string; readonly uid?: string };
   readonly spec: { readonly jobTemplate: { readonly spec: { readonly template: PodTemplate } } };
 }
 
@@ -55,14 +57,15 @@ export async function podTemplateOf(
     throw new Problem(`CronJob ${name} not found in namespace ${kubectl.namespace}: ${fix}.`);
   }
   const { template } = cronJob.spec.jobTemplate.spec;
+  const owner = { apiVersion: 'batch/v1', kind: 'CronJob', name, uid: cronJob.metadata.uid };
   // A user who may run Jobs need not be allowed to read the StatefulSet.
   const set = await kubectl.get<StatefulSet>('statefulset', cluster).catch(() => undefined);
   const revision = set && (await revisionInUse(kubectl, set, print));
-  if (!set || !revision) return template;
+  if (!set || !revision) return { ...template, owner };
   print(
     'No member runs the newest pod template, so the Job uses the settings of the previous one.',
   );
-  return withPreviousSettings(template, set, revision);
+  return { ...withPreviousSettings(template, set, revision), owner };
 }
 
 /** Undefined if a member runs the newest template, or there is no previous one. */

@@ -103,7 +103,7 @@ function uniqueSuffix(now: Date): string {
 export type NewJob = ReturnType<typeof jobOf>;
 
 export function jobOf(
-  template: PodTemplate,
+  { owner, ...template }: PodTemplate,
   args: readonly string[],
   prefix: string,
   secrets: SecretVariables = {},
@@ -120,7 +120,12 @@ export function jobOf(
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
-    metadata: { name, labels: { ...template.metadata?.labels, [JOB_NAME_LABEL]: name } },
+    metadata: {
+      name,
+      labels: { ...template.metadata?.labels, [JOB_NAME_LABEL]: name },
+      // Not as a controller, so the CronJob neither counts nor replaces it.
+      ...(owner && { ownerReferences: [owner] }),
+    },
     spec: {
       // No automatic retries: the operator decides whether to repeat a restore.
       backoffLimit: 0,

@@ -198,13 +198,6 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
   async uninstall(by = () => this.installer.uninstall()): Promise<void> {
     const claims = () => this.namespace.field('pvc', '.items[*].metadata.uid');
     const before = await claims();
-    // The Jobs of `kubectl binnacle` are not the installer's, and expire after a day.
-    const userJobs = await this.namespace.field(
-      'jobs',
-      '.items[?(@.spec.ttlSecondsAfterFinished==86400)].metadata.name',
-      '-l=app.kubernetes.io/component=backup',
-    );
-    if (userJobs !== '') await this.namespace.run('delete', 'jobs', ...userJobs.split(' '));
     await by();
     this.#isInstalled = false;
     const kinds = 'all,serviceaccounts,roles,rolebindings,pdb,networkpolicies,leases';
