@@ -289,7 +289,7 @@ describe.concurrent('notes', () => {
     const said = await notes({});
     expect(said).toContain('3 members and tolerates 1 failure.');
     expect(said).toContain('https://binnacle.shop.svc.cluster.local:2379');
-    expect(said).toContain('rollout status statefulset/binnacle');
+    expect(said).toContain('wait statefulset/binnacle');
     expect(said).toContain('Secret binnacle-client-tls');
     expect(said).toContain('--set tls.caGeneration=2');
     expect(said).toContain('--set backup.enabled=true');

@@ -22,7 +22,7 @@ import {
   hasOwnBackupClaim,
   hasSecondaryCheck,
 } from '../../node/src/cluster-config/kit-file.ts';
-import { kitConfigMap } from './kit-json.ts';
+import { kitConfigMap } from './config-map.ts';
 import type { Manifest } from './manifest.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from './monitoring.ts';
 import {

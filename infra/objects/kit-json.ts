@@ -2,8 +2,6 @@
 import { createHash } from 'node:crypto';
 import { jobSettingsOf } from '../../node/src/cluster-config/job-settings.ts';
 import { configurationId } from '../../node/src/kubernetes/reconciler-status.ts';
-import { metadataOf, namesOf } from './names.ts';
-import type { Manifest } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 
 /** Members reload this file when it changes. It is written as JSON, which is valid YAML. */
@@ -36,18 +34,4 @@ export function canonicalJson(value: unknown): string {
 export function jobHash(...parts: readonly object[]): string {
   const text = parts.map(canonicalJson).join('\n');
   return createHash('sha256').update(text).digest('hex').slice(0, 8);
-}
-
-export function kitConfigMap(setup: ClusterSetup): Manifest<'ConfigMap'> {
-  return {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: metadataOf(setup, namesOf(setup).config),
-    data: {
-      ...(setup.config.audit.path === ''
-        ? {}
-        : { [AUDIT_POLICY]: canonicalJson(setup.config.audit.policy) }),
-      'kit.json': canonicalJson(kitJsonOf(setup)),
-    },
-  };
 }

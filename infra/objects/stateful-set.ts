@@ -8,6 +8,7 @@ import {
   PROOF_SECONDS,
   ROLLOUT_GATE,
   START_TIMEOUT_SECONDS,
+  TEMPLATE_CHECKSUM,
   TRIAL_RESOURCES,
   USER_PARTITION,
 } from '../../node/src/kubernetes/rollout-fields.ts';
@@ -68,6 +69,7 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
       ...(common && { [COMMON_METADATA]: canonicalJson(common) }),
       ...reloaderExclusions(setup),
       [ROLLOUT_GATE]: rolloutGateName(setup),
+      [TEMPLATE_CHECKSUM]: templateChecksum(setup),
       ...rolloutSettings(setup),
       [TRIAL_RESOURCES]: canonicalJson(resourcesOf(config.reconcile.resources).resources ?? {}),
       ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
@@ -117,12 +119,15 @@ export const memberTemplate = (setup: ClusterSetup): PodTemplate =>
     labels: { ...setup.config.podLabels, ...sourceAccess(setup).labels },
   });
 
-/** Each pod template and partition has its own gate, which is created unready. */
-export function rolloutGateName(setup: ClusterSetup): string {
-  const { name, rollout } = setup.config;
-  const canary = rollout.partition > 0 ? [{ partition: rollout.partition }] : [];
-  return `${name}-rollout-${jobHash(memberTemplate(setup), ...canary)}`;
+/** Changes whenever other pods are due for an update. */
+export function templateChecksum(setup: ClusterSetup): string {
+  const { partition } = setup.config.rollout;
+  return jobHash(memberTemplate(setup), ...(partition > 0 ? [{ partition }] : []));
 }
+
+/** Each pod template and partition has its own gate, which is created unready. */
+export const rolloutGateName = (setup: ClusterSetup): string =>
+  `${setup.config.name}-rollout-${templateChecksum(setup)}`;
 
 function memberSpec(setup: ClusterSetup): PodSpec {
   const { audit, storage, sidecars, initContainers } = setup.config;

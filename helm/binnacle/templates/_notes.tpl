@@ -44,8 +44,9 @@ standby.from is set: a standby serves no client until it is promoted (docs/tasks
 standby.stepDownFor is set: the cluster stops serving clients permanently. Set standby.promote=planned on {{ . }}.
 {{- end }}
 
-Wait for the cluster to become ready, then check its status:
-  kubectl -n {{ $ns }} rollout status statefulset/{{ $name }}
+Wait until the cluster serves with this configuration, then check its status:
+  kubectl -n {{ $ns }} wait statefulset/{{ $name }} --timeout=10m \
+    --for=jsonpath='{.metadata.annotations.binnacle\.dev/applied}'="$(kubectl -n {{ $ns }} get configmap/{{ $name }}-config -o jsonpath='{.metadata.resourceVersion}')"
   kubectl -n {{ $ns }} exec {{ $name }}-0 -- binnacle ctl endpoint status --cluster -w table
   kubectl -n {{ $ns }} exec {{ $name }}-0 -- binnacle ctl put greeting hello
 To troubleshoot:

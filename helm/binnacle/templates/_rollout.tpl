@@ -44,6 +44,15 @@ spec:
     {{- include "binnacle.commonVolumes" . | nindent 4 }}
 {{- end }}
 
+{{- /* Changes whenever other pods are due for an update. */}}
+{{- define "binnacle.templateChecksum" -}}
+{{- $inputs := list (include "binnacle.memberPod" . | fromYaml | toRawJson) }}
+{{- with int .Values.rollout.partition }}
+{{- $inputs = append $inputs (dict "partition" . | toRawJson) }}
+{{- end }}
+{{- join "\n" $inputs | sha256sum | trunc 8 }}
+{{- end }}
+
 {{- /*
 The name of the rollout gate: each pod template and partition has its own, which is created unready.
 One that is left from an earlier attempt may be scaled to zero already, so it is not used again.
@@ -51,11 +60,7 @@ A release without Jobs has one gate, so that nothing needs pruning.
 */}}
 {{- define "binnacle.rolloutGate" -}}
 {{- $name := include "binnacle.fullname" . }}
-{{- $inputs := list (include "binnacle.memberPod" . | fromYaml | toRawJson) }}
-{{- with int .Values.rollout.partition }}
-{{- $inputs = append $inputs (dict "partition" . | toRawJson) }}
-{{- end }}
-{{- $checksum := join "\n" $inputs | sha256sum | trunc 8 }}
+{{- $checksum := include "binnacle.templateChecksum" . }}
 {{- $gate := printf "%s-rollout-%s" $name $checksum }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | default dict }}
 {{- $inUse := dig "metadata" "annotations" "binnacle.dev/rollout-gate" "" $live }}
@@ -81,6 +86,7 @@ A release without Jobs has one gate, so that nothing needs pruning.
 configmaps.exclude.reloader.stakater.com/reload: {{ join "," $maps }}
 secrets.exclude.reloader.stakater.com/reload: {{ join "," $secrets }},{{ $name }}-login
 binnacle.dev/rollout-gate: {{ include "binnacle.rolloutGate" . | quote }}
+binnacle.dev/template-checksum: {{ include "binnacle.templateChecksum" . | quote }}
 {{- with .Values.rollout }}
 {{- if ne (int .proofSeconds) 10 }}
 binnacle.dev/proof-seconds: {{ int .proofSeconds | toString | quote }}

@@ -1,8 +1,8 @@
 {{- include "binnacle.defaults" . }}
 {{- $name := printf "%s-config" (include "binnacle.fullname" .) }}
-{{- $annotations := dict }}
+{{- $annotations := dict "binnacle.dev/template-checksum" (include "binnacle.templateChecksum" .) }}
 {{- with include "binnacle.revision" . }}
-{{- $annotations = dict "binnacle.dev/revision" . }}
+{{- $_ := set $annotations "binnacle.dev/revision" . }}
 {{- end }}
 apiVersion: v1
 kind: ConfigMap

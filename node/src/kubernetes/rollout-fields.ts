@@ -23,6 +23,12 @@ export const DEFAULT_PROOF_SECONDS = 10;
 export const START_TIMEOUT_SECONDS = 'binnacle.dev/start-timeout-seconds';
 export const DEFAULT_START_TIMEOUT_SECONDS = 90;
 
+/**
+ * On the StatefulSet and the configuration's ConfigMap: a hash of the pod template and the
+ * partition. They differ while a deployment has written only one of the two.
+ */
+export const TEMPLATE_CHECKSUM = 'binnacle.dev/template-checksum';
+
 /** A StatefulSet annotation with the resources of the trial pod, as JSON. */
 export const TRIAL_RESOURCES = 'binnacle.dev/trial-resources';
 

@@ -12,6 +12,7 @@ import { kitConfigMap } from '../names.ts';
 import { readConfiguration } from '../objects.ts';
 import type { Task, TaskDeps, TaskOptions } from '../task.ts';
 import { relabel } from '../relabel.ts';
+import { markApplied, readDeployed } from './applied.ts';
 import { StatusBoard, withdrawn, type Basis } from './status-board.ts';
 import { FIRST_REQUEST, readStatus } from './status-store.ts';
 import { TaskRunner, untilDue } from './task-runner.ts';
@@ -56,6 +57,7 @@ export class ControlLoop {
   private request = FIRST_REQUEST;
   private configuration = '';
   private changes = 0;
+  private deployedVersion: string | undefined;
   /** A configuration whose common metadata has not been applied yet. */
   private unlabelled: KitFile | undefined;
 
@@ -148,9 +150,12 @@ export class ControlLoop {
 
   /** An upgrade stops this process first, and the next one may never start. */
   private async withdraw(): Promise<void> {
-    const stored = await readStatus(this.deps.api, this.options.mounted);
-    if (stored.status?.reconciler === this.options.identity)
-      await stored.write({ status: withdrawn(stored.status, this.deps.now()) });
+    const { api, now } = this.deps;
+    const stored = await readStatus(api, this.options.mounted);
+    if (stored.status?.reconciler !== this.options.identity) return;
+    const status = withdrawn(stored.status, now());
+    await stored.write({ status });
+    await this.mark(api, status);
   }
 
   private async relabel(): Promise<void> {
@@ -169,5 +174,18 @@ export class ControlLoop {
     } finally {
       this.options.onStatus(status);
     }
+    await this.mark(api, status);
+  }
+
+  private async mark(api: TaskDeps['api'], status: ReconcilerStatus): Promise<void> {
+    const { mounted } = this.options;
+    const deployed = await readDeployed(api, mounted);
+    if (deployed === undefined) return;
+    if (deployed.version === this.deployedVersion)
+      return markApplied(api, mounted, deployed, status);
+    // The outcomes so far may describe the previous deployment.
+    this.deployedVersion = deployed.version;
+    this.changes++;
+    this.wakeTasks();
   }
 }
