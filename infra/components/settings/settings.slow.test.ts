@@ -15,7 +15,7 @@ import { plainConfig, resolve } from './resolve.ts';
 const UNKNOWN = pulumi.runtime.unknownValue;
 /** The settings that may be rejected, and the sections that contain one. */
 const SELECTS_RESOURCES =
-  /^(name|members|stopped|clients(\.[^.]+)?|.*\.(enabled|kind|continuous|existingClaim|ephemeral|mode|issuer|issuerName|defaultDeny|scrapedOtherwise)): must be a plain value/;
+  /^(name|members|stopped|clients(\.[^.]+)?|.*\.(enabled|kind|continuous|existingClaim|ephemeral|mode|issuer|issuerName|defaultDeny|scrapedOtherwise|startEmpty)): must be a plain value/;
 
 const pathsIn = (value: unknown, path: Path = []): Path[] =>
   Object.entries(isMapping(value) ? value : {}).flatMap(([key, each]) => [
