@@ -8,7 +8,13 @@ import { Helm } from '../installers/helm.ts';
 import type { Config } from '../installers/installer.ts';
 import { scenario } from '../scenario.ts';
 import { whileCordoned } from '../store/faults.ts';
-import { backUp, backupStatus, deployMistake, restore } from '../store/operations.ts';
+import {
+  TENANT_CONTAINER,
+  backUp,
+  backupStatus,
+  deployMistake,
+  restore,
+} from '../store/operations.ts';
 import type { Store } from '../store/store.ts';
 
 const MISTAKES: [change: Config, cause: RegExp][] = [
@@ -48,6 +54,17 @@ async function backUpAndRestore(db: Store): Promise<void> {
   });
 }
 
+/** The same deployment succeeds once its cause is fixed. */
+async function retryWithSecret(db: Store): Promise<void> {
+  const late = { name: 'late', image: imageNamed(`${db.config.image?.tag}`), args: ['--version'] };
+  const envFrom = [{ secretRef: { name: 'late' } }];
+  await db.configure({ initContainers: [{ ...late, envFrom, ...TENANT_CONTAINER }] });
+  await deployMistake(db, /secret "late" not found/);
+  await db.namespace.add('Secret', 'late', {});
+  await until('the trial', async () => assert.doesNotMatch(await rolloutStatus(db), /Failed/));
+  await db.change({});
+}
+
 /** Exactly the quota of restricted-namespaces.md, and one member on each of three nodes. */
 async function installWithoutSlack(db: Store): Promise<void> {
   const resources = { requests: { cpu: '50m', memory: '96Mi' } };
@@ -84,6 +101,7 @@ scenario(
       db.config = { ...config, podSpec: {}, extraVolumes: [], extraVolumeMounts: [] };
     }
     await db.change({ podAnnotations: { corrected: 'yes' } });
+    await retryWithSecret(db);
   },
 );
 
