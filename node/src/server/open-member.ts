@@ -1,6 +1,6 @@
 // Opens a member from its data directory. Shared by real and simulated processes.
 import { join } from 'node:path';
-import { EtcdError, formatId, pause } from '../base/index.ts';
+import { EtcdError, formatId, isEtcdError, pause } from '../base/index.ts';
 import {
   openOrRebuild,
   assertNotDiverged,
@@ -12,7 +12,7 @@ import { signedTokensOf } from './member/client-identity.ts';
 import { bootstrap } from './data-dir/open-data-dir.ts';
 import type { DataDirOptions } from './data-dir/stores.ts';
 import type { Bootstrapped, MemberDeps } from './member/member-deps.ts';
-import { dataPaths, memberIdOf, type Discover } from '../server-flags/index.ts';
+import { ConfigError, dataPaths, memberIdOf, type Discover } from '../server-flags/index.ts';
 import { clusterFromSrv } from './data-dir/discovery-srv.ts';
 import { Member } from './member/member.ts';
 import type { MemberObservers } from './member/observers.ts';
@@ -146,6 +146,10 @@ export async function publish(
       return;
     } catch (error) {
       if (stopping()) return;
+      if (isEtcdError(error, 'RequestTooLarge'))
+        throw new ConfigError(
+          `--max-request-bytes=${member.maxRequestBytes} is too small for the member to announce itself. Raise or remove it`,
+        );
       logger.warn('could not announce the name and client URLs of this member', {
         'local-member-id': formatId(localId),
         error: String(error),

@@ -86,6 +86,17 @@ describe('a rejected start leaves no data directory behind', () => {
     expect(existsSync(dataDir)).toBe(false);
   });
 
+  test('a limit on requests with which it could never announce itself', async () => {
+    const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+    const outcome = await runBinnacle([
+      ...['--data-dir', join(directory, 'tiny-requests'), '--max-request-bytes=10'],
+      ...['--listen-client-urls', client!, '--advertise-client-urls', client!],
+      ...['--listen-peer-urls', peer!],
+    ]);
+    expect(outcome.code).toBe(1);
+    expect(outcome.stderr).toContain('--max-request-bytes=10 is too small');
+  });
+
   test('a second process on the same data directory', async () => {
     cluster = await startCluster();
     const { dataDir } = cluster.member(0);
