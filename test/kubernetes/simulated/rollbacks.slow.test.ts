@@ -29,7 +29,10 @@ const messageOf = (world: World) => world.reconcilers.at(-1)!.message;
 function expectServing(world: World, image: string): void {
   const { cluster } = world;
   expect(world.images, messageOf(world)).toEqual(cluster.ordinals.map(() => image));
-  expect(cluster.ordinals.filter((one) => !isReady(cluster.pod(one)!)), messageOf(world)).toEqual([]);
+  expect(
+    cluster.ordinals.filter((one) => !isReady(cluster.pod(one)!)),
+    messageOf(world),
+  ).toEqual([]);
 }
 
 async function expectRolledOut(world: World, image: string, limitSeconds = 900): Promise<void> {

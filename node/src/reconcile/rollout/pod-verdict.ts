@@ -1,4 +1,5 @@
 // Judges a member's pod by its status alone: it has run long enough, has failed, or needs more time.
+import { z } from 'zod';
 import {
   isReady,
   memberContainerOf,
@@ -7,6 +8,7 @@ import {
   type Pod,
   type WorkloadEvent,
 } from '../../kubernetes/index.ts';
+import { jsonRecordIn } from '../../platform/json-record.ts';
 import type { Slot } from '../volumes/observe.ts';
 import type { Duration } from './durations.ts';
 
@@ -18,6 +20,8 @@ const SLOWEST_BYTES_PER_MS = 10_000;
 const CRASH_LOOP_RESTARTS = { member: 2, sidecar: 4 };
 /** The Events with which Cluster Autoscaler and Karpenter announce a node for a pod. */
 const NODE_ANNOUNCEMENTS = ['TriggeredScaleUp', 'Nominated'];
+
+const logRecord = z.object({ error: z.string() });
 
 export interface PodContext {
   readonly proofMs: number;
@@ -70,7 +74,8 @@ function crashOf(pod: Pod, { startTimeoutMs }: PodContext): string | undefined {
       Date.parse(exit.finishedAt ?? '') - Date.parse(exit.startedAt ?? '') > startTimeoutMs;
     if (wasLongRun || restartCount < CRASH_LOOP_RESTARTS[isMember ? 'member' : 'sidecar']) continue;
     const lastLine = exit.message?.trim().split('\n').at(-1) || exit.reason;
-    return `container ${name} keeps exiting with status ${exit.exitCode} (${lastLine})`;
+    const why = jsonRecordIn(logRecord, lastLine)?.error ?? lastLine;
+    return `container ${name} keeps exiting with status ${exit.exitCode} (${why})`;
   }
   return undefined;
 }

@@ -54,7 +54,6 @@ export class Prover {
   async judge(state: ClusterState): Promise<Judgement> {
     const { kit, set, members } = state;
     const events = await Promise.all(judgedSlots(state).map((slot) => this.eventsOf(slot, state)));
-    const sizes = viewsOf(members).map(({ databaseBytes }) => databaseBytes);
     const nowMs = this.deps.now().getTime();
     return judge({
       ...state,
@@ -62,7 +61,7 @@ export class Prover {
       rejections: this.rejectionsOf(members),
       events: events.flat(),
       durationMs: this.durations.next(nowMs),
-      databaseBytes: sizes.length > 0 ? Math.max(...sizes) : undefined,
+      databaseBytes: databaseBytesOf(state) ?? recordsOf(set).proof?.databaseBytes,
       kubectl: `kubectl -n ${kit.namespace}`,
       proofMs: settingMs(set, PROOF_SECONDS, DEFAULT_PROOF_SECONDS),
       startTimeoutMs: settingMs(set, START_TIMEOUT_SECONDS, DEFAULT_START_TIMEOUT_SECONDS),
@@ -86,7 +85,7 @@ export class Prover {
       const unserved = first
         .map(({ caller }) => caller)
         .filter((caller) => others.every((all) => all.some((one) => one.caller === caller)));
-      proof = { ...newProofRecord(set), unserved };
+      proof = { ...newProofRecord(set), unserved, databaseBytes: databaseBytesOf(state) };
     }
     const stopped = new Set(proof.stopped);
     const broken = new Set(proof.broken);
@@ -102,8 +101,15 @@ export class Prover {
     const { checkClients, now } = this.deps;
     const ageMs = (slot: Slot) => now().getTime() - (this.lastCheck(slot)?.atMs ?? -Infinity);
     const due = slots.filter((slot) => hasQuorum(slot) && ageMs(slot) >= CHECK_INTERVAL_MS);
-    const checkOne = async ({ name, pod }: Slot): Promise<void> => {
-      const rejections = isStandby ? [] : await checkClients(kit, pod?.status?.podIP ?? '');
+    const checkOne = async (slot: Slot): Promise<void> => {
+      const { name, pod } = slot;
+      const found = isStandby ? [] : await checkClients(kit, pod?.status?.podIP ?? '');
+      // The first message is kept, because a later attempt may only time out.
+      const earlier = this.lastCheck(slot)?.rejections ?? [];
+      const rejections = found.map((one) => ({
+        ...one,
+        message: earlier.find(({ caller }) => caller === one.caller)?.message ?? one.message,
+      }));
       this.checks.set(name, { uid: pod?.metadata.uid, atMs: now().getTime(), rejections });
     };
     await Promise.all(due.map(checkOne));
@@ -146,6 +152,11 @@ function judgedSlots(state: ClusterState): Slot[] {
   return state.members.filter(
     (slot) => !slot.pod || isUpdated(slot, state) || slot.name === proof?.suspect?.member,
   );
+}
+
+function databaseBytesOf({ members }: ClusterState): number | undefined {
+  const sizes = viewsOf(members).map(({ databaseBytes }) => databaseBytes);
+  return sizes.length > 0 ? Math.max(...sizes) : undefined;
 }
 
 const hasQuorum = (slot: Slot): boolean => viewsOf([slot]).length > 0;

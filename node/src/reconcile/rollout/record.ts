@@ -24,6 +24,8 @@ const proofRecord = z.object({
   stopped: names,
   /** The members that fail on the previous template too. */
   broken: names,
+  /** For when no member can report it, as while the only one restarts. */
+  databaseBytes: z.number().optional(),
   /** This member is returning to the previous template, which shows whether the new one is at fault. */
   suspect: failure.optional(),
   /** The previous template runs etcd. Only the takeover returns to it. */
