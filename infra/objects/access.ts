@@ -156,6 +156,7 @@ function backupRules(setup: ClusterSetup): PolicyRule[] {
     rule('', 'configmaps', ['create']),
     rule('', 'configmaps', ['get', 'update'], [record]),
     rule('', 'configmaps', ['get', 'patch'], [backupStatus]),
+    rule('', 'secrets', ['get'], [progressSecret(statefulSet)]),
     EVENTS,
   ];
 }

@@ -457,12 +457,11 @@ describe('rights', () => {
   });
 
   it('to certificates belong only to the reconcile Job, which cannot change those of the user', () => {
-    expect(
-      rulesOf({ backup: S3 }, '').filter((one) => JSON.stringify(one).includes('secrets')),
-    ).toEqual([
-      { resources: ['secrets'], resourceNames: ['binnacle-progress'], verbs: ['get', 'update'] },
-    ]);
-    expect(JSON.stringify(rulesOf({ backup: S3 }, '-backup'))).not.toContain('secrets');
+    const toSecrets = (suffix: string) =>
+      rulesOf({ backup: S3 }, suffix).filter((one) => JSON.stringify(one).includes('secrets'));
+    const progress = { resources: ['secrets'], resourceNames: ['binnacle-progress'] };
+    expect(toSecrets('')).toEqual([{ ...progress, verbs: ['get', 'update'] }]);
+    expect(toSecrets('-backup')).toEqual([{ ...progress, verbs: ['get'] }]);
     const provided = { serverSecret: 'mine', peerSecret: 'p', clientSecret: 'c' };
     const secrets = rulesOf({ tls: { issuer: 'provided', provided } }, '-reconcile').filter(
       (each) => JSON.stringify(each).includes('"mine"'),

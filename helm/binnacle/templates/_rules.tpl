@@ -139,5 +139,6 @@ reissued.
 {{ include "binnacle.rule" (list "" "configmaps" "create") }}
 {{ include "binnacle.rule" (list "" "configmaps" "get update" (printf "%s-cluster" $name)) }}
 {{ include "binnacle.rule" (list "" "configmaps" "get patch" (printf "%s-backup-status" $name)) }}
+{{ include "binnacle.rule" (list "" "secrets" "get" (printf "%s-progress" $name)) }}
 {{ include "binnacle.rule" (list "" "events" "create patch") }}
 {{- end }}

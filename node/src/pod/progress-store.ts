@@ -26,7 +26,10 @@ export class ProgressStore {
   private readonly api: KubernetesApi;
   private readonly place: ObjectName;
 
-  constructor(api: KubernetesApi, { namespace, statefulSet }: Pods) {
+  constructor(
+    api: KubernetesApi,
+    { namespace, statefulSet }: Pick<Pods, 'namespace' | 'statefulSet'>,
+  ) {
     this.api = api;
     this.place = { namespace, name: progressSecret(statefulSet) };
   }

@@ -1,10 +1,13 @@
 // Older copies of the volumes are put back, as after a revert of volume snapshots.
-import { cpSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
 import { AccessHistory } from '../../support/forward-only.ts';
 import { TestStatefulSet, type TestPod } from '../../support/pods.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 
 let set: TestStatefulSet;
 
@@ -109,4 +112,34 @@ test('a member that only lags starts with the others, and a corrupt record is re
   await eventually('a quorum', () => pods[2]!.isReady());
   expect((await client.get('missed'))?.text()).toBe('yes');
   expect(set.record).toMatchObject({ generation: 1, order: null });
+});
+
+test('a restore keeps the recorded users if the running member has older ones', async () => {
+  const { pods, history } = await runPastCopies(1, 5);
+  const newest = set.progress;
+  // The member then starts as it would while the API server is down.
+  set.putProgress({});
+  putBack(pods[0]!);
+  await set.scale(1);
+  await eventually('a record', () => 'progress' in set.progress);
+  set.putProgress(newest);
+
+  const kitFile = join(set.directory, 'kit.json');
+  const backups = join(set.directory, 'backups');
+  writeFileSync(
+    kitFile,
+    kitJson({ ...testKit({ mode: 'plain' }, 1), name: 'store', namespace: 'shop' }),
+  );
+  const cluster = ['--endpoints', pods[0]!.clientUrl, '--cluster-name=shop', '--user=root:first'];
+  const saved = await runBinnacle(['backup', 'run', backups, ...cluster]);
+  expect(saved, saved.stderr).toMatchObject({ code: 0 });
+  const asJob = { BINNACLE_KIT_FILE: kitFile, BINNACLE_TEST_KUBERNETES_API: set.api.url };
+  const restored = await runBinnacle(
+    ['restore', '--from', backups, '--in-place', '--yes=shop', ...cluster],
+    asJob,
+  );
+  expect(restored, restored.stderr).toMatchObject({ code: 0 });
+  expect(restored.stdout).toContain('those that the cluster last had');
+  await set.untilReady(1);
+  await history.expectForwardOnly();
 });

@@ -20,7 +20,11 @@ export type PlanOf<Kind> = Extract<Plan, { kind: Kind }> & PlanSubject;
 
 const LABEL_WIDTH = 12;
 const MAX_NAMES = 20;
-const ORIGINS = { running: 'the current ones', destination: 'the newest at the destination' };
+const ORIGINS = {
+  record: 'those that the cluster last had',
+  running: 'the current ones',
+  destination: 'the newest at the destination',
+};
 const AUTH_OFF: Row = [
   'warning',
   'this restore turns authentication off: every client that can connect has full access until you run "binnacle ctl auth enable"',
@@ -95,7 +99,7 @@ export function notArchivedText({ point, state }: PlanSubject): string {
 
 function authRows(then: AuthSummary | undefined, now: AuthSummary | undefined): Row[] {
   if (then === undefined) return [];
-  const isKept = then.source === 'running' || then.source === 'destination';
+  const isKept = then.source !== undefined && then.source !== 'point';
   const whose = isKept ? ORIGINS[then.source] : 'those of that point';
   if (then.isManaged === true) {
     const access =

@@ -6,6 +6,8 @@ import { isOwnedBy, surveyMembers } from '../../backup/index.ts';
 import { Lineages } from '../../backup/lineage.ts';
 import { instanceOf } from '../../backup/manifest.ts';
 import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
+import type { KubernetesApi, ObjectName } from '../../kubernetes/index.ts';
+import { ProgressStore } from '../../pod/index.ts';
 import type { Accounts } from '../../wire/gen/archive.ts';
 import type { Participant } from '../in-place/plan.ts';
 import { RefusedError } from '../peer-port.ts';
@@ -32,6 +34,19 @@ export async function currentAccounts(
   const votesFor = (one: Accounts): number =>
     all.filter((other) => isDeepStrictEqual(one, other)).length;
   return all.toSorted((a, b) => compareAccounts(a, b) || votesFor(a) - votesFor(b)).at(-1);
+}
+
+/**
+ * Those that the leader last recorded on Kubernetes. Without authentication, they may be those of a
+ * new cluster, and must not open the data of the one that it replaced.
+ * @throws KubernetesError; Error if the record is corrupt
+ */
+export async function recordedAccounts(
+  api: KubernetesApi,
+  { namespace, name }: ObjectName,
+): Promise<Accounts | undefined> {
+  const progress = await new ProgressStore(api, { namespace, statefulSet: name }).read();
+  return progress?.accounts?.isEnabled === true ? progress.accounts : undefined;
 }
 
 /** @throws Error if the restore would undo a change of access that was made after its plan */

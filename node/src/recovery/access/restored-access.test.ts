@@ -2,7 +2,7 @@
 import { compareSync } from 'bcryptjs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { AuthRecords } from '../../auth/index.ts';
+import { AuthRecords, compareAccounts } from '../../auth/index.ts';
 import { utf8FromText } from '../../base/index.ts';
 import { MemoryBackend } from '../../storage/mvcc/testing/memory-backend.ts';
 import { Accounts } from '../../wire/gen/archive.ts';
@@ -43,6 +43,21 @@ test('the restored data has exactly the newest accounts', async () => {
       const access = { newest, running, login, wasAuthEnabled: newest.isEnabled };
       expect(restored(point, access)).toEqual(newest);
     }),
+  );
+});
+
+test('recorded accounts apply only if they are newer than all others', async () => {
+  await fc.assert(
+    fc.property(
+      accounts,
+      fc.option(accounts, { nil: undefined }),
+      accounts,
+      (point, newest, recorded) => {
+        const other = newest ?? point;
+        const expected = compareAccounts(recorded, other) > 0 ? recorded : other;
+        expect(restored(point, { newest, recorded })).toEqual(expected);
+      },
+    ),
   );
 });
 

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { encodeBase64, hashSync } from 'bcryptjs';
-import { AuthRecords, ROOT } from '../../auth/index.ts';
+import { AuthRecords, ROOT, compareAccounts } from '../../auth/index.ts';
 import {
   EMPTY_BYTES,
   MANAGED_ROLE,
@@ -28,6 +28,8 @@ interface Logins {
 export interface TargetAccess extends Logins {
   /** The accounts that replace those of the point. Undefined if none are newer, or none are wanted. */
   readonly newest?: Accounts | undefined;
+  /** Those that the leader last recorded on Kubernetes. They apply only if no others are newer. */
+  readonly recorded?: Accounts | undefined;
   /** Those of the running cluster. Undefined if it is lost. */
   readonly running?: Accounts | undefined;
   /** Authentication was enabled after the point. */
@@ -49,12 +51,14 @@ interface Target extends TargetAccess {
 
 /** @throws Error if nobody could log in */
 export function restoreAccess(records: AuthRecords, access: TargetAccess): AuthSummary {
-  const { newest, running, rootPassword } = access;
+  const { recorded, running, rootPassword } = access;
+  const isRecordNewer = recorded && compareAccounts(recorded, access.newest ?? records) > 0;
+  const newest = isRecordNewer ? recorded : access.newest;
   const target = { ...access, current: running && declaredIn(running) };
   const { isEnabled: wasEnabledAtPoint, revision: revisionAtPoint } = records;
   const opens = access.disablesAuth === true && !wasEnabledAtPoint;
   if (newest !== undefined) records.accounts = { ...newest, isEnabled: newest.isEnabled && !opens };
-  const source = newest === undefined ? 'point' : newest === running ? 'running' : 'destination';
+  const source = isRecordNewer ? 'record' : sourceOf(access);
   if (source === 'running' && records.isEnabled) return { ...summaryOf(records.accounts), source };
 
   const before = records.accounts;
@@ -74,6 +78,11 @@ export function restoreAccess(records: AuthRecords, access: TargetAccess): AuthS
   )
     records.revision = Math.max(records.revision, revisionAtPoint, running?.revision ?? 0) + 1;
   return { ...summaryOf(records.accounts), source, isManaged, isKeptEnabled };
+}
+
+function sourceOf({ newest, running }: TargetAccess) {
+  if (newest === undefined) return 'point';
+  return newest === running ? 'running' : 'destination';
 }
 
 /** bcrypt's version and default cost, followed by 16 bytes. */

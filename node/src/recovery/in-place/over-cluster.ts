@@ -11,6 +11,7 @@ import {
   currentAccounts,
   decidesAccess,
   isAuthEnabled,
+  recordedAccounts,
   requireSameAccounts,
 } from '../access/current-access.ts';
 import { summaryOf } from '../access/declared-access.ts';
@@ -67,6 +68,10 @@ export async function restoreOverCluster(
     );
     const { current, hasAuth = false } = lost === undefined ? await runningAccess(target) : {};
     const last = await accessToKeep(restore, target, current);
+    // The only member that is left may have missed a revocation, and so may the last backup.
+    const isOwnAccess = (current && last.accounts === current) || isOwnedBy(point.backup, access);
+    const keepsRecorded = kit && api && isOwnAccess && !target.restoresAuth;
+    const recorded = keepsRecorded ? await recordedAccounts(api, kit) : undefined;
     const warned = { ...point, warnings: [...point.warnings, ...space.warnings, ...last.warnings] };
     const cluster = {
       ...target,
@@ -78,6 +83,7 @@ export async function restoreOverCluster(
     const edit = (database: string) =>
       editDatabase(database, {
         newest: target.restoresAuth ? undefined : last.accounts,
+        recorded,
         running: current,
         wasAuthEnabled: hasAuth || last.wasAuthEnabled,
         disablesAuth: target.disablesAuth,

@@ -17,7 +17,7 @@ export interface AuthSummary {
   readonly users: readonly string[];
   readonly roles: readonly string[];
   /** Where a restore took the users and roles from. */
-  readonly source?: 'point' | 'running' | 'destination';
+  readonly source?: 'point' | 'running' | 'destination' | 'record';
   /** The access of declared clients was not rolled back. */
   readonly isManaged?: boolean;
   /** Authentication was disabled at the point, and the restore has enabled it. */
