@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { ContainerStatus, PodReport } from '../../kubernetes/index.ts';
 import { podVerdict } from './pod-verdict.ts';
 
 const HEALTHY = { problem: null, blankClaim: null, cluster: null };
@@ -6,7 +7,12 @@ const OPENING = { ...HEALTHY, problem: 'the member is starting' };
 const RUNNING = { name: 'binnacle', state: { running: {} } };
 
 /** For a pod that is not ready, and has been in its state for this long. */
-function verdictAfter(seconds, containerStatuses, report = HEALTHY, databaseBytes = 0) {
+function verdictAfter(
+  seconds: number,
+  containerStatuses: ContainerStatus[],
+  report: PodReport | string = HEALTHY,
+  databaseBytes = 0,
+) {
   const pod = { metadata: {}, spec: { nodeName: 'a' }, status: { containerStatuses } };
   return podVerdict(pod, report, {
     proofMs: 10_000,
@@ -18,7 +24,7 @@ function verdictAfter(seconds, containerStatuses, report = HEALTHY, databaseByte
   });
 }
 
-const restarted = (restartCount, terminated, name = 'binnacle') => ({
+const restarted = (restartCount: number, terminated: object, name = 'binnacle') => ({
   ...RUNNING,
   name,
   restartCount,
