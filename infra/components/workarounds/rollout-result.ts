@@ -23,7 +23,7 @@ const WAIT_FOR = 'pulumi.com/waitFor';
 const INTERVAL_MS = 2_000;
 const RETRY_TIMEOUT_MINUTES = 40;
 
-/** Not `replicas`, because the gate is also scaled to zero while a member needs its quota. */
+/** Not `replicas`, because a failure must end the wait too. */
 export const AWAIT_RESULT = {
   [WAIT_FOR]: `jsonpath={.metadata.annotations['${ROLLOUT_RESULT}']}`,
 };

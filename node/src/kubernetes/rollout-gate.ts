@@ -69,3 +69,19 @@ export async function setGate(
   // conflict.
   if (state === 'closed') await releaseFieldOwnership(api, gate, gated, DEPLOYMENTS);
 }
+
+/**
+ * Frees the share of a ResourceQuota that the gate's pod takes, without opening the gate. Admission
+ * rejects a pod whose overhead is not that of its RuntimeClass, and no manifest sets that field.
+ * @throws KubernetesError
+ */
+export async function removeGatePod(
+  api: Pick<KubernetesApi, 'find' | 'patch'>,
+  gate: ObjectName,
+): Promise<void> {
+  const { replicas = 0, template } = (await api.find(DEPLOYMENTS, gate))?.spec ?? {};
+  if (replicas === 0 || template?.spec?.overhead !== undefined) return;
+  const spec = { template: { spec: { overhead: { cpu: '1m' } } } };
+  const patched = await api.patch(DEPLOYMENTS, gate, 'merge', { spec });
+  await releaseFieldOwnership(api, gate, patched, DEPLOYMENTS);
+}

@@ -104,7 +104,11 @@ export interface Pod extends KubernetesObject {
 }
 
 export interface Deployment extends KubernetesObject {
-  readonly spec?: { readonly replicas?: number; readonly progressDeadlineSeconds?: number };
+  readonly spec?: {
+    readonly replicas?: number;
+    readonly progressDeadlineSeconds?: number;
+    readonly template?: PodTemplate;
+  };
   readonly status?: { readonly readyReplicas?: number; readonly conditions?: readonly Condition[] };
 }
 
@@ -137,6 +141,7 @@ export interface Container {
 export interface PodTemplate {
   readonly metadata?: ObjectMeta;
   readonly spec?: PodPlacement & {
+    readonly overhead?: object;
     readonly initContainers?: readonly Container[];
     readonly containers?: readonly Container[];
     readonly volumes?: readonly object[];

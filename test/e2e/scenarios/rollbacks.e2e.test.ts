@@ -75,31 +75,34 @@ scenario('deploy flags that lock clients out', { all: ['helm', 'pulumi'] }, asyn
   await db.change({ podAnnotations: { corrected: 'yes' } });
 });
 
-scenario('deploy pods that cannot run or become ready', { all: ['helm4', 'pulumi'] }, async (db) => {
-  const { namespace, members } = db;
-  await db.install({ sidecars: [], placement: { nodeSelector: {} } });
-  const { resources } = db.config;
-  const cpu = (amount: string) => ({
-    resources: { ...resources, requests: { ...resources?.requests, cpu: amount } },
-  });
-  await deployFailing(db, cpu('64'), /exceeded quota/);
-  await namespace.run('delete', 'resourcequota', 'tenant');
-  await deployFailing(db, cpu('65'), /Insufficient cpu/);
+scenario(
+  'deploy pods that cannot run or become ready',
+  { all: ['helm4', 'pulumi'] },
+  async (db) => {
+    const { namespace, members } = db;
+    await db.install({ sidecars: [], placement: { nodeSelector: {} } });
+    const cpu = (amount: string) => ({
+      resources: { requests: { cpu: amount, memory: '128Mi' } },
+    });
+    await deployFailing(db, cpu('64'), /exceeded quota/);
+    await namespace.run('delete', 'resourcequota', 'tenant');
+    await deployFailing(db, cpu('65'), /Insufficient cpu/);
 
-  const pods = await members.pods();
-  const nodeSelector = { 'kubernetes.io/hostname': pods[0]!.spec.nodeName };
-  await deployFailing(db, { placement: { nodeSelector } }, /raise storage.generation/);
+    const pods = await members.pods();
+    const nodeSelector = { 'kubernetes.io/hostname': pods[0]!.spec.nodeName };
+    await deployFailing(db, { placement: { nodeSelector } }, /raise storage.generation/);
 
-  const sidecar = {
-    ...TENANT_CONTAINER,
-    name: 'logs',
-    image: imageNamed(await imageTag('current')),
-    command: ['sh', '-c', 'trap exit TERM; sleep infinity & wait'],
-    readinessProbe: { tcpSocket: { port: 9 } },
-  };
-  await deployFailing(db, { sidecars: [sidecar] }, /container logs is not ready/);
-  await db.change({ podAnnotations: { corrected: 'yes' } });
-});
+    const sidecar = {
+      ...TENANT_CONTAINER,
+      name: 'logs',
+      image: imageNamed(await imageTag('current')),
+      command: ['sh', '-c', 'trap exit TERM; sleep infinity & wait'],
+      readinessProbe: { tcpSocket: { port: 9 } },
+    };
+    await deployFailing(db, { sidecars: [sidecar] }, /container logs is not ready/);
+    await db.change({ podAnnotations: { corrected: 'yes' } });
+  },
+);
 
 // The installers reject that limit, and kubectl does not.
 scenario('give the only member too little memory, twice', { all: ['helm'] }, async (db) => {

@@ -47,7 +47,10 @@ test.each(FAILURES.flatMap((failure) => [3, 1].map((members) => [...failure, mem
   async (image, cause, members) => {
     const world = await started(members);
     world.deploy(image);
-    await world.run(180);
+    for (let second = 0; second < 180; second++) {
+      await world.run(1);
+      expect(world.isGateOpen, messageOf(world)).toBe(false);
+    }
     expectServing(world, 'v1');
     expect(messageOf(world)).toMatch(cause);
     expect(world.result?.failure).toMatch(cause);

@@ -6,6 +6,7 @@ import {
   isGateClosed,
   isRolledOut,
   releaseFieldOwnership,
+  removeGatePod,
   setGate,
   setStrategy,
   type KitFile,
@@ -194,8 +195,7 @@ export class RolloutTask implements Task {
 
   /**
    * A post-renderer or kubectl can change the template without a new gate, so the old one is
-   * closed. While a member has no pod, tools wait anyway, and the gate gives up its share of a
-   * ResourceQuota.
+   * closed. While a member has no pod, the gate gives up its share of a ResourceQuota.
    * @returns an outcome if only the members' health keeps the gate closed
    */
   private async updateGate(
@@ -211,7 +211,8 @@ export class RolloutTask implements Task {
     const isDue = outdatedSlots(state).length > 0;
     const isFinished = isProven(state, proof);
     const causes = unhealthyAmong(members, state).map(({ text }) => text);
-    if (isStarved || hasSucceeded(state, proof)) await setGate(api, gate, 'open');
+    if (hasSucceeded(state, proof)) await setGate(api, gate, 'open');
+    else if (isStarved) await removeGatePod(api, gate);
     else if (isDue && members.every(({ pod }) => pod)) await setGate(api, gate, 'closed');
     else if (isFinished && (await isGateClosed(api, gate)))
       return progressing(`${progressOf(state)}; ${waitingText('all are healthy', causes)}`);
