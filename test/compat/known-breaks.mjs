@@ -5,6 +5,11 @@ import { readFileSync } from 'node:fs';
 const KNOWN_BREAKS = {
   '0.11.0': [
     /^new permission: patch apps\/deployments\/scale \S+-bootstrap(-secondary)?$/,
+    /^new permission: (get|update) secrets \S+-progress$/,
+    /^new permission: watch apps\/deployments \S+-(reconciler|archive)$/,
+    /^new permission: (list batch\/jobs|get apps\/controllerrevisions)$/,
+    // It selects the same pods without the name label.
+    /^\S*Service \S+-headless: selector was .*, is \{("app.kubernetes.io\/(instance|component)":"[^"]+",?){2}\}$/,
     /^default of --bump-revision of util snapshot restore: was '0', is '1000000000'$/,
   ],
 };

@@ -28,19 +28,21 @@ async function expectRollback(
     );
   const revisions = await revisionsOf();
   const others = (await members.processes()).slice(0, -1);
-  const events = () =>
-    namespace.field('events', '..message', '--field-selector=reason=RolloutFailed');
+  const event = (path: string) =>
+    namespace.field('events', path, '--field-selector=reason=RolloutFailed');
   await namespace.run('delete', 'events', '--field-selector=reason=RolloutFailed');
   await db.step(title, effects, async () => {
     const beganMs = Date.now();
     await deploy();
-    await until('the Event', async () => assert.match(await events(), cause), RECOVERY_LIMIT_MS);
+    await until('the Event', async () => assert.match(await event('..message'), cause));
     assert.deepEqual(await revisionsOf(), revisions);
-    assert.ok(Date.now() - beganMs < RECOVERY_LIMIT_MS, `it took ${Date.now() - beganMs} ms`);
     assert.deepEqual((await members.processes()).slice(0, -1), others);
+    // The Event follows the proof that the member serves again.
+    const tookMs = Date.parse(await event('..firstTimestamp')) - beganMs;
+    print(`  all members served again after ${tookMs} ms: ${await event('..message')}`);
+    assert.ok(tookMs < RECOVERY_LIMIT_MS);
     await until('the status', async () => assert.match(await db.report('status'), cause));
   });
-  print(await events());
 }
 
 async function deployFailing(db: Store, change: Config, cause: RegExp, effects?: Effects) {

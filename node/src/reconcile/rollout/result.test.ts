@@ -57,7 +57,7 @@ test('a failure expires the gate, and a retry makes it wait again', async () => 
   expect(await report('unfinished')).toEqual([undefined, 2_400, true]);
 });
 
-test('a gate that is open only to free its quota has no result, and can still expire', async () => {
+test('a gate that was open before the rollout has no result, and can still expire', async () => {
   const { become, report } = start();
   become(COMPLETE, { replicas: 0 });
   expect(await report('unfinished')).toEqual([undefined, 2_400, false]);
