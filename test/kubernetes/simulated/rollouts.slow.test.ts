@@ -7,7 +7,7 @@
 // - Every deletion follows an Event that names the pod.
 // - A template that works is reached, and only then does the gate open.
 import { expect, test } from 'vitest';
-import { PODS, strategyOf } from '../../../node/src/kubernetes/index.ts';
+import { KubernetesError, PODS, strategyOf } from '../../../node/src/kubernetes/index.ts';
 import { isAllowed } from '../../../node/src/reconcile/testing/rbac.ts';
 import { BROKEN_IMAGE } from '../../../node/src/reconcile/testing/simulated-volumes.ts';
 import { RUNS, Reconciler, World } from './rollout-world.ts';
@@ -55,6 +55,22 @@ test('a broken template stops no member and spreads to none, and its correction 
     'binnacle-1',
     'binnacle-0',
   ]);
+  expect(world.isGateOpen).toBe(true);
+});
+
+test('a trial pod that is rejected only at first fails no deployment', async () => {
+  const world = new World(3);
+  const { api } = world.cluster;
+  await world.run(5);
+  const apply = api.apply.bind(api);
+  api.apply = () => Promise.reject(new KubernetesError(403, 'Forbidden', 'no such class', 'apply'));
+  world.deploy('v2');
+  await world.run(8);
+  expect(world.reconcilers[0]!.message).toMatch(/waiting until pod binnacle-trial.*no such class/);
+  await world.run(8);
+  expect(world.reconcilers[0]!.message).toMatch(/failed in pod binnacle-trial.*no such class/);
+  api.apply = apply;
+  await world.run(120);
   expect(world.isGateOpen).toBe(true);
 });
 

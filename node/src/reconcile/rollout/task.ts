@@ -11,6 +11,7 @@ import {
   setStrategy,
   type KitFile,
   type ObjectName,
+  type StatefulSet,
 } from '../../kubernetes/index.ts';
 import { assertUnchanged } from '../fence.ts';
 import { endInstallerJobs } from '../jobs.ts';
@@ -42,12 +43,15 @@ import type { Proof } from './proof.ts';
 import { Prover, type ProverDeps } from './prover.ts';
 import { writeRecords, type Failure, type Records } from './record.ts';
 import { reportResult } from './result.ts';
+import type { TrialResult } from './trial-pod.ts';
 import { runTrial } from './trial.ts';
 
 /** The controller recreates a pod sooner than this, unless it is rejected. */
 const MISSING_POD_MS = 5_000;
 /** A longer wait is not just that for the member that was replaced last. */
 const HELD_AFTER_MS = 30_000;
+/** A deployment writes its objects one at a time, so the trial may only have come too early. */
+const TRIAL_SETTLES_MS = 10_000;
 
 type Deps = ProverDeps & Pick<TaskDeps, 'queryPod' | 'emitEvent'>;
 
@@ -62,6 +66,7 @@ export class RolloutTask implements Task {
   private readonly prover: Prover;
   private readonly missing: WaitTimer;
   private readonly held: WaitTimer;
+  private readonly trial: WaitTimer;
   private isHeld = false;
   private wokenMs = 0;
 
@@ -70,6 +75,7 @@ export class RolloutTask implements Task {
     this.prover = new Prover(deps);
     this.missing = new WaitTimer(deps.now);
     this.held = new WaitTimer(deps.now);
+    this.trial = new WaitTimer(deps.now);
   }
 
   async step({ kit }: Pick<StepInput, 'kit'>): Promise<Outcome> {
@@ -86,7 +92,7 @@ export class RolloutTask implements Task {
     const missingMs = this.missingMs(state);
     const isStarved = missingMs > MISSING_POD_MS;
     const isRollingBack = proof.kind === 'suspect' || proof.kind === 'failed';
-    const trial = await runTrial(this.deps, state, { isStarved, isRollingBack });
+    const trial = this.settled(await runTrial(this.deps, state, { isStarved, isRollingBack }), set);
     const step = planRollout({ ...state, ...trial, proof, missingMs, nowMs: now().getTime() });
     if (step.kind === 'set-strategy') {
       await setStrategy(api, kit, set, step.strategy);
@@ -128,6 +134,11 @@ export class RolloutTask implements Task {
     if (hasChanged && records.failed)
       await emitEvent({ reason: 'RolloutFailed', message: failureText(state, records.failed) });
     return hasChanged;
+  }
+
+  private settled(trial: TrialResult, { status }: StatefulSet): TrialResult {
+    const forMs = this.trial.elapsedMs(`${status?.updateRevision} ${trial.verdict}`);
+    return forMs < TRIAL_SETTLES_MS ? { ...trial, mayResolve: true } : trial;
   }
 
   /** A pod whose claim is being deleted is not missing: it waits for its new volume. */

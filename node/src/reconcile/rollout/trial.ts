@@ -80,9 +80,12 @@ async function start({ api }: Deps, state: Observed): Promise<TrialResult> {
   if ((await api.find(CONFIG_MAPS, policy)) === undefined)
     return { verdict: 'pending', cause: 'there are no certificates yet' };
   const owner = await headlessService(api, state);
-  const rejection = (error: unknown): TrialResult => {
+  const place = { namespace: kit.namespace, name: trialPodName(kit.name) };
+  const rejection = async (error: unknown): Promise<TrialResult> => {
     if (!isKubernetesError(error) || ![400, 403, 422].includes(error.status)) throw error;
-    const object = `pod/${trialPodName(kit.name)}`;
+    // Another process has created the pod first, so the request was an update of it.
+    if ((await api.find(PODS, place)) !== undefined) return PENDING;
+    const object = `pod/${place.name}`;
     return resultOfProblem(rejectedPod(object, error.message, `kubectl -n ${kit.namespace}`));
   };
   const create = (size: 'member' | 'small') =>
