@@ -93,18 +93,26 @@ scenario(
     const pods = await members.pods();
     const nodeSelector = { 'kubernetes.io/hostname': pods[0]!.spec.nodeName };
     await deployFailing(db, { placement: { nodeSelector } }, /raise storage.generation/);
-
-    const sidecar = {
-      ...TENANT_CONTAINER,
-      name: 'logs',
-      image: imageNamed(await imageTag('current')),
-      command: ['sh', '-c', 'trap exit TERM; sleep infinity & wait'],
-      readinessProbe: { tcpSocket: { port: 9 } },
-    };
-    await deployFailing(db, { sidecars: [sidecar] }, /container logs is not ready/);
     await db.change({ podAnnotations: { corrected: 'yes' } });
   },
 );
+
+scenario('deploy a sidecar that is never ready', { all: ['helm4', 'pulumi'] }, async (db) => {
+  await db.install();
+  const sidecar = {
+    ...TENANT_CONTAINER,
+    name: 'logs',
+    image: imageNamed(await imageTag('current')),
+    command: [
+      'node',
+      '-e',
+      'process.on("SIGTERM", () => process.exit()); setInterval(() => {}, 1e6)',
+    ],
+    readinessProbe: { tcpSocket: { port: 9 } },
+  };
+  await deployFailing(db, { sidecars: [sidecar] }, /container logs is not ready/);
+  await db.change({ podAnnotations: { corrected: 'yes' } });
+});
 
 // The installers reject that limit, and kubectl does not.
 scenario('give the only member too little memory, twice', { all: ['helm'] }, async (db) => {
