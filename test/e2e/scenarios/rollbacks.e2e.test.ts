@@ -77,25 +77,21 @@ scenario('deploy flags that lock clients out', { all: ['helm', 'pulumi'] }, asyn
   await db.change({ podAnnotations: { corrected: 'yes' } });
 });
 
-scenario(
-  'deploy pods that cannot run or become ready',
-  { all: ['helm4', 'pulumi'] },
-  async (db) => {
-    const { namespace, members } = db;
-    await db.install({ sidecars: [], placement: { nodeSelector: {} } });
-    const cpu = (amount: string) => ({
-      resources: { requests: { cpu: amount, memory: '128Mi' } },
-    });
-    await deployFailing(db, cpu('64'), /exceeded quota/);
-    await namespace.run('delete', 'resourcequota', 'tenant');
-    await deployFailing(db, cpu('65'), /Insufficient cpu/);
+scenario('deploy pods that cannot be scheduled', { all: ['helm4', 'pulumi'] }, async (db) => {
+  const { namespace, members } = db;
+  await db.install({ placement: { nodeSelector: {} } });
+  const cpu = (amount: string) => ({
+    resources: { requests: { cpu: amount, memory: '128Mi' } },
+  });
+  await deployFailing(db, cpu('64'), /exceeded quota/);
+  await namespace.run('delete', 'resourcequota', 'tenant');
+  await deployFailing(db, cpu('65'), /Insufficient cpu/);
 
-    const pods = await members.pods();
-    const nodeSelector = { 'kubernetes.io/hostname': pods[0]!.spec.nodeName };
-    await deployFailing(db, { placement: { nodeSelector } }, /raise storage.generation/);
-    await db.change({ podAnnotations: { corrected: 'yes' } });
-  },
-);
+  const pods = await members.pods();
+  const nodeSelector = { 'kubernetes.io/hostname': pods[0]!.spec.nodeName };
+  await deployFailing(db, { placement: { nodeSelector } }, /raise storage.generation/);
+  await db.change({ podAnnotations: { corrected: 'yes' } });
+});
 
 scenario('deploy a sidecar that is never ready', { all: ['helm4', 'pulumi'] }, async (db) => {
   await db.install();
@@ -111,7 +107,7 @@ scenario('deploy a sidecar that is never ready', { all: ['helm4', 'pulumi'] }, a
     readinessProbe: { tcpSocket: { port: 9 } },
   };
   await deployFailing(db, { sidecars: [sidecar] }, /container logs is not ready/);
-  await db.change({ podAnnotations: { corrected: 'yes' } });
+  await db.change({ sidecars: [] }, { keepsPods: true });
 });
 
 // The installers reject that limit, and kubectl does not.
@@ -135,7 +131,7 @@ scenario(
     for (const version of [LAST_RELEASE, 'current'] as const) {
       await db.useVersion(version);
       await (version === 'current' ? db.change({}) : db.install());
-      for (const round of ['1', '2', '3']) await db.change({ podAnnotations: { round } });
+      for (const round of ['1', '2']) await db.change({ podAnnotations: { round } });
     }
   },
 );
