@@ -131,7 +131,8 @@ test('a restore keeps the recorded users if the running member has older ones', 
     kitJson({ ...testKit({ mode: 'plain' }, 1), name: 'store', namespace: 'shop' }),
   );
   const cluster = ['--endpoints', pods[0]!.clientUrl, '--cluster-name=shop', '--user=root:first'];
-  const saved = await runBinnacle(['backup', 'run', backups, ...cluster]);
+  const status = `--status-file=${join(set.directory, 'status')}`;
+  const saved = await runBinnacle(['backup', 'run', backups, status, ...cluster]);
   expect(saved, saved.stderr).toMatchObject({ code: 0 });
   const asJob = { BINNACLE_KIT_FILE: kitFile, BINNACLE_TEST_KUBERNETES_API: set.api.url };
   const restored = await runBinnacle(
