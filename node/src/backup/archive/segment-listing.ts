@@ -10,12 +10,19 @@ const SHORT_PAGE_OBJECTS = 10;
 /** A damage marker follows its segment closely, so the last names of a page are listed again. */
 const LOOKAHEAD_OBJECTS = 3;
 /** Names sort by their first index, and a merged segment can start long before the wanted one. */
-const LOOKBACK_ENTRIES = [20_000, 400_000, 8_000_000];
+const LOOKBACK_ENTRIES = [20_000, 400_000, 8_000_000] as const;
+/** An idle cluster writes a segment for each entry, so the first of those can be 20 full pages. */
+const GRADUAL_LOOKBACK_ENTRIES = [900, 4_500, 20_000, 100_000, 400_000, 2_000_000, 8_000_000];
+/** Twice what is merged into one segment, because two archivers merge at different places. */
+const MARGIN = { merged: 2, segments: 600 };
 /** Listing one part is enough to show that the parts of a merged segment have not been deleted. */
 const KEPT_PARTS = 1;
 
 export interface SegmentQuery {
-  /** Uses only full pages, which take longer but need a quarter of the requests. */
+  /**
+   * For a listing that is repeated. It uses only full pages, which take longer but need a quarter of
+   * the requests, and does not search far back at a hole or at the end of the log.
+   */
   readonly savesRequests?: boolean;
   /** Objects to treat as damaged although they have no marker. */
   readonly damaged?: ReadonlySet<string>;
@@ -39,10 +46,13 @@ export async function listSegments(
 ): Promise<ListedSegments> {
   const walk = new Walk(listing, timeline, query);
   let { toIndex } = span;
-  for (const lookback of LOOKBACK_ENTRIES) {
+  const { savesRequests = false } = query;
+  for (const lookback of savesRequests ? GRADUAL_LOOKBACK_ENTRIES : LOOKBACK_ENTRIES) {
     const fromIndex = Math.max(span.fromIndex - lookback, 0);
     await walk.run(fromIndex, toIndex);
-    if (fromIndex === 0 || startsBefore([...walk.found.values()], span.fromIndex)) break;
+    const found = [...walk.found.values()];
+    if (fromIndex === 0 || (savesRequests && hasMargin(found, span.fromIndex))) break;
+    if (lookback >= LOOKBACK_ENTRIES[0] && startsBefore(found, span.fromIndex)) break;
     toIndex = fromIndex;
   }
   const fromIndex = Math.max(walk.stoppedAt, span.fromIndex);
@@ -51,17 +61,33 @@ export async function listSegments(
 }
 
 /**
- * The segments that start at `fromIndex` or later, usually with one request.
+ * About one page of the segments that continue the log after `index`, usually with one request.
+ * @param isThorough if none starts at `index` or later, also looks for one that starts before it
  * @throws BackupError Destination
  */
-export async function listNewSegments(
+export async function listNextSegments(
   listing: Listing,
   timeline: string,
-  fromIndex: number,
-): Promise<Segment[]> {
-  const walk = new Walk(listing, timeline, { savesRequests: true });
-  await walk.run(fromIndex, Infinity);
-  return [...walk.found.values()];
+  index: number,
+  isThorough: boolean,
+): Promise<{ segments: Segment[]; hasMore: boolean }> {
+  const walk = new Walk(listing, timeline, { savesRequests: true, limit: 1 });
+  await walk.run(index, Infinity);
+  const { found, stoppedAt } = walk;
+  const intact = [...found.values()].filter(({ defect }) => defect === undefined);
+  if (found.size === 0 ? isThorough : !startsBefore(intact, index)) {
+    const span = { fromIndex: index, toIndex: index };
+    const { segments } = await listSegments(listing, timeline, span, { savesRequests: true });
+    for (const segment of segments) found.set(segment.object, segment);
+  }
+  return { segments: [...found.values()], hasMore: stoppedAt < Infinity };
+}
+
+/** Whether so many segments start before `index` that a still earlier one cannot reach it. */
+function hasMargin(segments: readonly Segment[], index: number): boolean {
+  const earlier = segments.filter(({ first }) => first.index <= index);
+  const merged = earlier.filter(({ isMerged }) => isMerged);
+  return merged.length >= MARGIN.merged || earlier.length >= MARGIN.segments;
 }
 
 /** Whether a listing started early enough to include the log from `index` on. */

@@ -2,11 +2,7 @@
 // steps of a point-in-time restore.
 import { present } from '../../base/index.ts';
 import type { ArchiveSource } from '../../backup/archive/ranges.ts';
-import {
-  listNewSegments,
-  listSegments,
-  startsBefore,
-} from '../../backup/archive/segment-listing.ts';
+import { listNextSegments } from '../../backup/archive/segment-listing.ts';
 import { pointOf } from '../../backup/archive/segment.ts';
 import {
   chainOf,
@@ -29,11 +25,36 @@ export interface CatchUp {
   readonly onPending: (timeMs: number | undefined) => void;
 }
 
-/** @throws BackupError NotFound at a hole in the log; Damaged, Refused, Key, Destination */
+/**
+ * Lists one page at a time, so that a copy that is stuck does not list all that it lacks.
+ * @throws BackupError NotFound at a hole in the log; Damaged, Refused, Key, Destination
+ */
 export async function catchUp(source: ArchiveSource, copy: Copy, options: CatchUp): Promise<void> {
   const { replay } = copy;
+  const { timeline } = present(copy.origin, 'only the copy of a source catches up');
+  for (let { isThorough } = options; ; isThorough = true) {
+    const { index } = replay;
+    const listing = source.destination.openListing();
+    const { segments, hasMore } = await listNextSegments(listing, timeline, index, isThorough);
+    const endIndex = await replaySegments(source, copy, segments, options);
+    if (hasMore && replay.index > index) continue;
+    if (segments.every(({ last }) => last.index <= endIndex)) return;
+    throw new BackupError(
+      'NotFound',
+      `the segment after log entry ${endIndex} of timeline ${timeline} is missing or damaged`,
+    );
+  }
+}
+
+/** Returns the index up to which the segments continue the copy. */
+async function replaySegments(
+  source: ArchiveSource,
+  copy: Copy,
+  listed: readonly Segment[],
+  options: CatchUp,
+): Promise<number> {
+  const { replay } = copy;
   const origin = present(copy.origin, 'only the copy of a source catches up');
-  const listed = await segmentsAfter(source, origin.timeline, replay.index, options.isThorough);
   const segments = chainOf(listed.filter(({ defect }) => defect === undefined));
   let endIndex = replay.index;
   for (const { first, last } of segments)
@@ -54,25 +75,7 @@ export async function catchUp(source: ArchiveSource, copy: Copy, options: CatchU
       },
     });
   options.onPending(firstPending());
-  if (listed.some(({ last }) => last.index > endIndex))
-    throw new BackupError(
-      'NotFound',
-      `the segment after log entry ${endIndex} of timeline ${origin.timeline} is missing or damaged`,
-    );
-}
-
-async function segmentsAfter(
-  { destination }: ArchiveSource,
-  timeline: string,
-  index: number,
-  isThorough: boolean,
-): Promise<readonly Segment[]> {
-  const recent = await listNewSegments(destination.openListing(), timeline, index);
-  const intact = recent.filter(({ defect }) => defect === undefined);
-  if (startsBefore(intact, index) || (recent.length === 0 && !isThorough)) return recent;
-  const span = { fromIndex: index, toIndex: Infinity };
-  const query = { savesRequests: true };
-  return (await listSegments(destination.openListing(), timeline, span, query)).segments;
+  return endIndex;
 }
 
 /**

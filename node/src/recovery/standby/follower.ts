@@ -11,7 +11,7 @@ import {
 import { loadArchive } from '../../backup/archive/catalog.ts';
 import { Promotions } from '../../backup/archive/promotions.ts';
 import { highestRevision, type ArchiveSource } from '../../backup/archive/ranges.ts';
-import { objectsBetween, type Destination } from '../../backup/destinations/destination.ts';
+import type { Destination } from '../../backup/destinations/destination.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
 import { isBackupError } from '../../backup/errors.ts';
 import { promotionIn } from '../../server/index.ts';
@@ -19,11 +19,13 @@ import { BackendCorruptError } from '../../storage/index.ts';
 import { buildCopy, catchUp } from './catch-up.ts';
 import { chooseBase, type Choice, type Selection, type Situation } from './choose-base.ts';
 import { Copy, copyDirectories, setAside, type Origin, type Place } from './copy.ts';
+import { Pace } from './pace.ts';
+import { withSharedListing } from './shared-listing.ts';
+import { SourceChanges } from './source-changes.ts';
 import { WatchedSource } from './watched-source.ts';
 
-/** How often the timelines are listed: while following, and while waiting for a base backup. */
+/** How often the timelines are listed, unless the member waits for a base backup. */
 const CHECK_INTERVAL_MS = 10_000;
-const WAITING_INTERVAL_MS = 1_000;
 /** A base backup that could not be restored is tried again after this long. */
 const BASE_RETRY_MS = 5 * 60_000;
 /** A destination may list a segment late, or fail a request. That is not worth a report. */
@@ -46,6 +48,7 @@ export interface FollowerPlace extends Place {
 
 export class Follower {
   readonly watched: WatchedSource;
+  readonly pace: Pace;
   /** Why the last step did not reach the end of the source's archive; empty if it did. */
   problem = '';
   /** The promotions that the source's destination has announced. */
@@ -53,15 +56,14 @@ export class Follower {
   private readonly place: FollowerPlace;
   private readonly source: StandbySource;
   private readonly promotions = new Promotions();
+  private readonly changes: SourceChanges;
   private copy: Copy | undefined;
   /** Describes the copy, also while it is closed. */
   private held: { origin: Origin; revision: number; stepDown: StepDown | undefined } | undefined;
   private pendingSinceMs: number | undefined;
   private highestRevision = 0;
   private checkDueMs = -Infinity;
-  /** The timelines of the last listing that needed no action. */
-  private settledTimelines: string | undefined;
-  /** What the last check has found. It holds until the next one. */
+  /** What the last choice has found. It holds until the next one. */
   private obstacle: { readonly problem: string; readonly sinceMs?: number } | undefined;
   private failedBase = { name: '', untilMs: 0 };
   private reclaimDueMs = -Infinity;
@@ -74,6 +76,8 @@ export class Follower {
     this.place = place;
     this.source = source;
     this.watched = new WatchedSource(source.destination, place.world.clock);
+    this.pace = new Pace(place.world.clock);
+    this.changes = new SourceChanges(place.world.clock);
   }
 
   get stepDown(): StepDown | undefined {
@@ -147,25 +151,23 @@ export class Follower {
     try {
       await this.open();
       const source = {
-        destination: this.watched.destination,
+        destination: withSharedListing(this.watched.destination),
         key: await this.source.key(),
         note: (line: string) => logger.info(line),
       };
-      await this.advance(
-        source,
-        isFinal || world.clock.monotonicMs() >= this.checkDueMs,
-        limitIndex,
-      );
+      await this.advance(source, isFinal, limitIndex);
       await this.reclaimSpace();
       this.problem = this.obstacle?.problem ?? '';
     } catch (error) {
       this.problem = messageOf(error);
+      this.pace.noteFailure();
       if (!isBackupError(error)) await this.reset(error).catch(() => {});
     }
     const nowMs = world.clock.monotonicMs();
     const hasAdvanced = this.held?.origin.point.id !== before && this.obstacle === undefined;
     if (this.problem === '' || hasAdvanced) this.workedAtMs = nowMs;
     this.report(nowMs - this.workedAtMs < PROBLEM_GRACE_MS ? '' : this.problem);
+    this.pace.endStep(this.held?.revision, this.stepDown?.id, this.problem);
   }
 
   /** A failure leaves the copy usable, or else fails the next step. */
@@ -192,10 +194,12 @@ export class Follower {
     await copy?.replay.backend.abandon();
     if (error instanceof BackendCorruptError) await setAside(place, copyDirectories(place).current);
     this.checkDueMs = -Infinity;
-    this.settledTimelines = undefined;
+    this.changes.forget();
   }
 
-  private async advance(source: ArchiveSource, isThorough: boolean, limitIndex: number) {
+  private async advance(source: ArchiveSource, isFinal: boolean, limitIndex: number) {
+    const isThorough = this.pace.startStep() || isFinal;
+    const isCheckDue = isFinal || this.place.world.clock.monotonicMs() >= this.checkDueMs;
     const onPending = (timeMs: number | undefined): void => {
       this.pendingSinceMs = timeMs;
       this.noteCopy();
@@ -205,11 +209,11 @@ export class Follower {
         await catchUp(source, this.copy, { isThorough, limitIndex, onPending });
     } catch (error) {
       const isHole = isBackupError(error, 'NotFound');
-      if (!isThorough || !(isHole || isBackupError(error, 'Damaged'))) throw error;
+      if (!isCheckDue || !(isHole || isBackupError(error, 'Damaged'))) throw error;
       if (await this.check(source, isHole ? 'hole' : 'damage')) return;
       throw error;
     }
-    if (isThorough) await this.check(source, undefined);
+    if (isCheckDue) await this.check(source, undefined);
   }
 
   /** Returns whether the copy was replaced. */
@@ -217,19 +221,19 @@ export class Follower {
     const { clock } = this.place.world;
     const { destination } = source;
     this.announced = await this.promotions.list(destination);
-    let timelines = '';
-    for await (const { name } of objectsBetween(
-      destination.openListing(),
-      'timeline-',
-      'timeline.',
-    ))
-      timelines += name;
-    const isUnchanged = failure === undefined && timelines === this.settledTimelines;
-    const choice = isUnchanged ? undefined : await this.choose(source, failure);
-    const isWaiting = this.copy === undefined || choice?.kind === 'wait';
-    this.checkDueMs = clock.monotonicMs() + (isWaiting ? WAITING_INTERVAL_MS : CHECK_INTERVAL_MS);
-    if (!isUnchanged) this.settledTimelines = choice?.kind === 'continue' ? timelines : undefined;
-    return choice?.kind === 'restore' && this.restore(source, choice);
+    const stuck = failure && `${failure} ${this.copy?.replay.index}`;
+    const isDue = await this.changes.isChoiceDue(source, stuck);
+    try {
+      const choice = isDue ? await this.choose(source, failure) : undefined;
+      const isWaiting = this.copy === undefined || this.obstacle?.sinceMs !== undefined;
+      this.checkDueMs = isWaiting ? -Infinity : clock.monotonicMs() + CHECK_INTERVAL_MS;
+      if (choice?.kind === 'continue' && failure === undefined) this.changes.settle();
+      return choice?.kind === 'restore' && (await this.restore(source, choice));
+    } catch (error) {
+      if (isBackupError(error, 'Destination') || isBackupError(error, 'Interrupted'))
+        this.changes.forget();
+      throw error;
+    }
   }
 
   private async choose(source: ArchiveSource, failure: Situation['failure']) {
@@ -263,6 +267,7 @@ export class Follower {
     } catch (error) {
       const isTransient = TRANSIENT_ERRORS.some((code) => isBackupError(error, code));
       if (!isTransient) this.failedBase = { name, untilMs: clock.monotonicMs() + BASE_RETRY_MS };
+      if (isTransient) this.obstacle = { ...this.obstacle, problem: messageOf(error) };
       throw error;
     } finally {
       this.restoring = '';
@@ -271,6 +276,7 @@ export class Follower {
     this.obstacle = this.pendingSinceMs = undefined;
     // The source may have moved on meanwhile.
     this.checkDueMs = -Infinity;
+    this.changes.forget();
     return true;
   }
 

@@ -153,7 +153,8 @@ export class StandbyMember {
       this.wakeFollower = Promise.withResolvers();
       const startedMs = clock.monotonicMs();
       if (this.offered === undefined) await this.step(follower);
-      const leftMs = this.pollMs - (clock.monotonicMs() - startedMs);
+      const pollMs = this.request === undefined ? follower.pace.pollMs : this.pollMs;
+      const leftMs = pollMs - (clock.monotonicMs() - startedMs);
       await waitAtMost(clock, Math.max(leftMs, 1), this.wakeFollower.promise);
     }
   }
