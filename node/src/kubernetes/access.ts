@@ -2,7 +2,7 @@
 import { readPemFile, readTextFile } from '../platform/user-files.ts';
 import { KubernetesError } from './errors.ts';
 
-const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount';
+export const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 export interface Credentials {
   /** PEM. */

@@ -18,6 +18,9 @@ const directory = mkdtempSync(join(tmpdir(), 'binnacle-identity-'));
 const tokenFile = join(directory, 'token');
 const trusted = getCACertificates();
 const TOKEN = { access_token: 'issued', token_type: 'Bearer', expires_in: 3_600 };
+const CLAIMS = JSON.stringify({ sub: 'system:serviceaccount:west:shop' });
+const POD_TOKEN = `header.${Buffer.from(CLAIMS).toString('base64url')}.signature`;
+const ACCOUNT = 'the ServiceAccount shop of namespace west';
 let tls: CertificateFiles;
 
 function setEnv(variables: Record<string, string | undefined>): void {
@@ -27,7 +30,7 @@ function setEnv(variables: Record<string, string | undefined>): void {
 beforeAll(async () => {
   tls = await makeCertificates(join(directory, 'tls'));
   setDefaultCACertificates([readFileSync(tls.caFile, 'utf8')]);
-  writeFileSync(tokenFile, 'token-of-the-pod');
+  writeFileSync(tokenFile, POD_TOKEN);
 });
 
 beforeEach(() => {
@@ -102,6 +105,7 @@ describe('AWS', () => {
     });
     const failure = await listed('s3://backups');
     expect(failure).toMatch(/Pod Identity agent.*the role does not trust this pod/);
+    expect(failure).toContain(ACCOUNT);
     expect(failure).not.toContain('AWS_ACCESS_KEY_ID');
   });
 
@@ -118,7 +122,7 @@ describe('AWS', () => {
       AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile,
     });
     const failure = await listed('s3://backups');
-    expect(failure).toMatch(new RegExp(`${role}.*trust policy.*${reason}`));
+    expect(failure).toMatch(new RegExp(`${role}.*trust policy.*${ACCOUNT}.*${reason}`));
     expect(failure).not.toContain('s3:ListBucket');
   });
 });
@@ -138,7 +142,7 @@ describe('Azure', () => {
     using entra = await issuer(200, TOKEN, tls);
     inject(entra.url, 'client');
     expect(await listed(CONTAINER)).toBe('Bearer issued');
-    expect(entra.received.join()).toContain('client_assertion=token-of-the-pod');
+    expect(entra.received.join()).toContain(`client_assertion=${POD_TOKEN}`);
   });
 
   test('the reason of Microsoft Entra ID is reported', async () => {
@@ -146,10 +150,10 @@ describe('Azure', () => {
     using entra = await issuer(401, { error: 'invalid_client', error_description: reason }, tls);
     inject(entra.url, 'other');
     expect(await listed(CONTAINER)).toMatch(
-      new RegExp(`federated credential for the ServiceAccount.*${reason}`),
+      new RegExp(`federated credential for ${ACCOUNT}.*${reason}`),
     );
     inject(entra.url, '');
-    expect(await listed(CONTAINER)).toContain('Set azure.workload.identity/client-id');
+    expect(await listed(CONTAINER)).toContain(`${ACCOUNT} with azure.workload.identity/client-id`);
   });
 
   test("a node's credentials file can hold a service principal", async () => {

@@ -7,6 +7,7 @@ import { messageOf, misreadIn } from '../../base/index.ts';
 import { readTextFile } from '../../platform/user-files.ts';
 import { IdentityError } from './cloud-service.ts';
 import { AZURE_CREDENTIALS_FILE } from './credential-variables.ts';
+import { serviceAccountText } from './service-account.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -71,15 +72,15 @@ async function identityOf(variables: Variables): Promise<TokenCredential> {
   if (tokenFilePath && !selection) {
     if (clientId === '')
       throw new IdentityError(
-        'the workload identity has no client ID. Set azure.workload.identity/client-id in serviceAccount.annotations, and restart the pod',
+        `the workload identity has no client ID. Annotate ${serviceAccountText(tokenFilePath)} with azure.workload.identity/client-id, and restart the pod. Use serviceAccount.backupAnnotations, or serviceAccount.memberAnnotations for standby.from`,
       );
     return explained(
-      `Microsoft Entra ID issued no token for the workload identity ${clientId}. Check that it has a federated credential for the ServiceAccount NAME-backup`,
+      `Microsoft Entra ID issued no token for the workload identity ${clientId}. Check that it has a federated credential for ${serviceAccountText(tokenFilePath)}`,
       () => new sdk.WorkloadIdentityCredential({ tenantId, clientId, tokenFilePath, ...OPTIONS }),
     );
   }
   return explained(
-    'no Azure credentials were found. On AKS, enable workload identity and bind the ServiceAccount NAME-backup. Elsewhere, run az login, or set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN',
+    `no Azure credentials were found. On AKS, enable workload identity and bind ${serviceAccountText()}. Elsewhere, run az login, or set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN`,
     () => new sdk.DefaultAzureCredential(OPTIONS),
   );
 }

@@ -6,6 +6,7 @@ import { readText, requestTo, responseTo } from '../../platform/http.ts';
 import { IdentityError } from './cloud-service.ts';
 import type { S3Failure } from './s3-errors.ts';
 import type { S3Transport } from './s3-transport.ts';
+import { serviceAccountText } from './service-account.ts';
 
 const AGENT_TIMEOUT_MS = 5_000;
 const MAX_REASON_BYTES = 64 << 10;
@@ -30,19 +31,23 @@ export function awsCredentials(requestHandler: S3Transport): Provider {
 async function refusalOf(error: unknown): Promise<IdentityError | undefined> {
   const { name, $metadata } = error as S3Failure; // all fields are optional
   const { AWS_ROLE_ARN: role = '', AWS_CONTAINER_CREDENTIALS_FULL_URI: agent } = process.env;
+  const account = serviceAccountText(
+    process.env['AWS_WEB_IDENTITY_TOKEN_FILE'] ||
+      process.env['AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE'],
+  );
   if ([400, 401, 403].includes($metadata?.httpStatusCode ?? 0))
     return new IdentityError(
-      `AWS refused to issue credentials for the role${role && ` ${role}`}. Check its trust policy, which on Kubernetes must allow the ServiceAccount NAME-backup`,
+      `AWS refused to issue credentials for the role${role && ` ${role}`}. Check its trust policy, which on Kubernetes must allow ${account}`,
       `${messageOf(error)} (${name})`,
     );
   if (name !== 'CredentialsProviderError') return undefined;
   if (!agent)
     return new IdentityError(
-      'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or on Kubernetes bind the ServiceAccount NAME-backup to an IAM role and restart the pod',
+      `no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or on Kubernetes bind ${account} to an IAM role and restart the pod`,
       messageOf(error),
     );
   return new IdentityError(
-    "the EKS Pod Identity agent (AWS_CONTAINER_CREDENTIALS_FULL_URI) issued no credentials. Check that it is reachable, the association of the ServiceAccount NAME-backup, and the role's trust policy",
+    `the EKS Pod Identity agent (AWS_CONTAINER_CREDENTIALS_FULL_URI) issued no credentials. Check that it is reachable, the association of ${account}, and the role's trust policy`,
     await agentReason(agent).catch(messageOf),
   );
 }
