@@ -14,6 +14,7 @@ import type {
   Part,
 } from './cloud-service.ts';
 import { prepareProxy } from './sdk-proxy.ts';
+import { inSlices } from './stall-limit.ts';
 import { urlOf } from './urls.ts';
 
 const HINTS: Readonly<Record<string, string>> = {
@@ -44,6 +45,9 @@ const WITH_SERVICE_VERSION: RequestPolicyFactory = {
   }),
 };
 
+/** Azure's own time limit for committing a block list. */
+const ASSEMBLY_MS = 60_000;
+
 export function azureService(place: AzureContainer): CloudService {
   const { account, container, prefix } = place;
   const endpoint = place.endpoint || `https://${account}.blob.core.windows.net`;
@@ -53,6 +57,7 @@ export function azureService(place: AzureContainer): CloudService {
     where: `container ${container} at ${endpoint}`,
     proxy: prepareProxy(endpoint, [authority ?? 'https://login.microsoftonline.com']),
     prefix,
+    assemblyMs: ASSEMBLY_MS,
     async connect() {
       const { credential, query } = await azureLogin(account, endpoint);
       const pipeline = newPipeline(credential, { retryOptions: { maxTries: 1 } });
@@ -114,7 +119,7 @@ class AzureClient implements CloudClient {
   async put(key: string, bytes: Buffer, abortSignal: AbortSignal): Promise<void> {
     const blobHTTPHeaders = { blobContentMD5: md5Of(bytes) };
     const blob = this.container.getBlockBlobClient(key);
-    await blob.upload(bytes, bytes.length, { abortSignal, blobHTTPHeaders });
+    await blob.upload(() => inSlices(bytes), bytes.length, { abortSignal, blobHTTPHeaders });
   }
 
   /**
@@ -132,7 +137,7 @@ class AzureClient implements CloudClient {
     const idOf = (block: number): string => btoa(uploadId + String(block).padStart(5, '0'));
     const blob = this.container.getBlockBlobClient(key);
     const transactionalContentMD5 = md5Of(bytes);
-    await blob.stageBlock(idOf(index), bytes, bytes.length, {
+    await blob.stageBlock(idOf(index), () => inSlices(bytes), bytes.length, {
       abortSignal,
       transactionalContentMD5,
     });

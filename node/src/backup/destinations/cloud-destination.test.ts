@@ -62,6 +62,12 @@ test('a stalled request is canceled and repeated, and a stalled download fails',
   expect(body.destroyed).toBe(true);
 });
 
+test('a request that always stalls fails after three attempts, also if it is the first', async () => {
+  const list = vi.fn(() => new Promise<never>(() => {}));
+  await expect(destinationWith(() => ({ list })).prepare()).rejects.toThrow('without progress');
+  expect(list).toHaveBeenCalledTimes(3);
+});
+
 test('a download is correct even if a proxy ignores its range', async () => {
   const body = Readable.from([Buffer.from('abc'), Buffer.from('def')]);
   const destination = destinationWith(() => ({ download: async () => ({ body, isRange: false }) }));

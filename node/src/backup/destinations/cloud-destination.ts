@@ -84,17 +84,14 @@ export class CloudDestination implements Destination {
     return this.requests.send(
       'write',
       (client, signal) => client.put(this.prefix + name, bytes, signal),
-      bytes.length,
+      { bodyBytes: bytes.length },
     );
   }
 
   get(name: string): Promise<Uint8Array> {
-    return this.requests.repeat('read', async (client) => {
-      const download = await this.requests.timed((signal) =>
-        client.download(this.prefix + name, 0, signal),
-      );
-      return buffer(this.piecesOf(download, 0));
-    });
+    return this.requests.send('read', async (client, signal) =>
+      buffer((await client.download(this.prefix + name, 0, signal)).body),
+    );
   }
 
   async *read(name: string, from: number): AsyncGenerator<Uint8Array, void, undefined> {
@@ -136,11 +133,10 @@ export class CloudDestination implements Destination {
   }
 
   private sendPart(part: Part): Promise<void> {
-    const sent = this.requests.send(
-      'write',
-      (client, signal) => client.sendPart(part, signal),
-      part.bytes.length,
-    );
+    const sent = this.requests.send('write', (client, signal) => client.sendPart(part, signal), {
+      bodyBytes: part.bytes.length,
+      processingMs: part.isLast ? this.service.assemblyMs : 0,
+    });
     sent.catch(() => {}); // it may fail before it is awaited
     return sent;
   }
@@ -157,7 +153,7 @@ export class CloudDestination implements Destination {
     const pieces = (body as AsyncIterable<Buffer>)[Symbol.asyncIterator](); // no encoding is set
     try {
       for (;;) {
-        const next = await this.requests.timed(() => pieces.next());
+        const next = await this.requests.receive(pieces.next());
         if (next.done === true) return;
         if (skip < next.value.length) yield next.value.subarray(skip);
         skip = Math.max(skip - next.value.length, 0);

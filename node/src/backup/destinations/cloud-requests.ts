@@ -1,8 +1,7 @@
 // Timeouts, retries and error messages for a cloud's requests. The SDKs' own retries are off: they
 // differ in what they repeat, and do not notice a connection that has stalled.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitAtMost, backoffDelayMs, messageOf } from '../../base/index.ts';
-import { realClock } from '../../platform/real-clock.ts';
+import { backoffDelayMs, messageOf } from '../../base/index.ts';
 import {
   BackupError,
   DeniedError,
@@ -12,24 +11,41 @@ import {
 } from '../errors.ts';
 import { IdentityError, oneLine, type CloudClient, type CloudService } from './cloud-service.ts';
 import { networkHint, proxyHint } from './network-hints.ts';
+import { StallError, unlessStalled } from './stall-limit.ts';
 
 export interface Timing {
   /** For how long to repeat a request that fails with transient errors. */
   readonly outageMs: number;
-  /** The timeout of a request without a body. */
+  /** For how long the first attempt of a request may make no progress. */
   readonly silenceMs: number;
+  /** The speed that is assumed for content whose progress cannot be seen. */
+  readonly slowestBytesPerMs: number;
   readonly firstDelayMs: number;
 }
 
-export const DEFAULT_TIMING: Timing = { outageMs: 0, silenceMs: 60_000, firstDelayMs: 100 };
+export const DEFAULT_TIMING: Timing = {
+  outageMs: 0,
+  silenceMs: 10_000,
+  slowestBytesPerMs: 64,
+  firstDelayMs: 100,
+};
+
+/** What allows a request to be silent for longer. */
+interface Effort {
+  readonly bodyBytes?: number;
+  /** How long the server may work before it responds. */
+  readonly processingMs?: number | undefined;
+}
 
 const MAX_ATTEMPTS = 6;
+const MAX_STALLS = 3;
 /**
  * The attempts take about half a minute. A service that throttles is scaling up, so waiting helps.
  */
 const MAX_THROTTLED_ATTEMPTS = 12;
 const LONGEST_DELAY_MS = 5_000;
-const SLOWEST_BYTES_PER_MS = 64;
+/** The kernel and a proxy can take this much of a body long before the server has it. */
+const BUFFERED_BYTES = 8 << 20;
 /**
  * Credentials that lack one permission are rejected all the time, and a reload requests a token.
  */
@@ -37,8 +53,6 @@ const RELOAD_INTERVAL_MS = 1_000;
 const THROTTLED = [429, 503];
 /** Not Implemented and Insufficient Storage. */
 const PERMANENT = [501, 507];
-
-class TimeoutError extends Error {}
 
 export class CloudRequests {
   private readonly service: CloudService;
@@ -56,25 +70,22 @@ export class CloudRequests {
    * @param what completes "cannot … the bucket"
    * @throws BackupError
    */
-  send<T>(
+  async send<T>(
     what: string,
     request: (client: CloudClient, signal: AbortSignal) => Promise<T>,
-    bodyBytes = 0,
+    { bodyBytes = 0, processingMs = 0 }: Effort = {},
   ): Promise<T> {
-    return this.repeat(what, (client) =>
-      this.timed((signal) => request(client, signal), bodyBytes),
-    );
-  }
-
-  /** Like `send`, for work that has its own timeouts. */
-  async repeat<T>(what: string, work: (client: CloudClient) => Promise<T>): Promise<T> {
-    const { outageMs, firstDelayMs } = this.timing;
+    const { outageMs, firstDelayMs, silenceMs, slowestBytesPerMs } = this.timing;
+    const firstLimitMs = silenceMs + Math.min(bodyBytes, BUFFERED_BYTES) / slowestBytesPerMs;
     let deadlineMs: number | undefined;
     let hasReloaded = false;
-    for (let attempt = 1; ; attempt++) {
+    for (let attempt = 1, stalls = 0; ; attempt++) {
       const used = this.connected();
+      // A server that is only slow gets more time with each attempt.
+      const limitMs = firstLimitMs * 2 ** Math.min(stalls, MAX_STALLS - 1) + processingMs;
       try {
-        const result = await work(await used);
+        const client = await used;
+        const result = await unlessStalled(limitMs, (signal) => request(client, signal));
         this.hasSucceeded = true;
         return result;
       } catch (error) {
@@ -82,22 +93,22 @@ export class CloudRequests {
           hasReloaded = true;
           continue;
         }
+        if (error instanceof StallError) stalls++;
         deadlineMs ??= performance.now() + outageMs;
-        if (!this.isWorthRepeating(error, attempt, deadlineMs)) throw this.explain(what, error);
+        if (!this.isWorthRepeating(error, attempt, stalls, deadlineMs))
+          throw this.explain(what, error);
       }
       const delayMs = backoffDelayMs(attempt - 1, firstDelayMs, LONGEST_DELAY_MS);
       await sleep(delayMs * (1 + Math.random() / 4));
     }
   }
 
-  async timed<T>(work: (signal: AbortSignal) => Promise<T>, bodyBytes = 0): Promise<T> {
-    const aborter = new AbortController();
-    const limitMs = this.timing.silenceMs + bodyBytes / SLOWEST_BYTES_PER_MS;
-    const finished = work(aborter.signal).then((result) => ({ result }));
-    const outcome = await waitAtMost(realClock, limitMs, finished);
-    if (outcome !== undefined) return outcome.result;
-    aborter.abort();
-    throw new TimeoutError('the request timed out');
+  /**
+   * Waits for the next piece of a download.
+   * @throws StallError
+   */
+  receive<T>(piece: Promise<T>): Promise<T> {
+    return unlessStalled(this.timing.silenceMs, () => piece);
   }
 
   explain(what: string, error: unknown): BackupError {
@@ -141,12 +152,17 @@ export class CloudRequests {
     return true;
   }
 
-  private isWorthRepeating(error: unknown, attempt: number, deadlineMs: number): boolean {
+  private isWorthRepeating(
+    error: unknown,
+    attempt: number,
+    stalls: number,
+    deadlineMs: number,
+  ): boolean {
     if (isBackupError(error)) return false;
     const isInOutage = performance.now() < deadlineMs;
     // Until a request has succeeded, these errors more likely mean wrong settings than an outage.
     if (error instanceof IdentityError) return this.hasSucceeded && isInOutage;
-    if (error instanceof TimeoutError && !this.hasSucceeded) return false;
+    if (stalls >= MAX_STALLS && !(this.hasSucceeded && isInOutage)) return false;
     const { status, isTransient } = this.service.failureOf(error);
     if (status < 300) return attempt < MAX_ATTEMPTS || (this.hasSucceeded && isInOutage);
     const attempts = THROTTLED.includes(status) ? MAX_THROTTLED_ATTEMPTS : MAX_ATTEMPTS;

@@ -1,5 +1,5 @@
 // What CloudDestination needs from a cloud's SDK. Each method makes one attempt; keys include the
-// prefix.
+// prefix. Content must be sent with `inSlices`.
 import type { Readable } from 'node:stream';
 import type { ProxySetting } from '../../platform/proxy-settings.ts';
 import type { StoredObject } from './destination.ts';
@@ -84,6 +84,8 @@ export interface CloudService {
   readonly partBytes?: number;
   /** How many parts may be sent at once. The last is sent alone. */
   readonly parallelParts?: number;
+  /** How much longer the response to the last part can take. */
+  readonly assemblyMs?: number;
   /** Whether a listing can only start at the first name. */
   readonly cannotSeek?: boolean;
   /** Without leading or trailing slashes. */

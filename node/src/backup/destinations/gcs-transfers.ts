@@ -1,10 +1,12 @@
 // The large transfers of Google Cloud Storage. The SDK's download hangs when a connection closes
 // early. Its upload has one retry budget for the whole object, and fails if the response to the
-// last part is lost.
+// last part is lost. Its upload in one request hides its progress.
+import { createHash, randomUUID } from 'node:crypto';
 import type { Agent, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import https from 'node:https';
 import { http, readText, responseTo } from '../../platform/http.ts';
 import type { Download, Part } from './cloud-service.ts';
+import { inSlices } from './stall-limit.ts';
 
 const RESUME_INCOMPLETE = 308;
 const MAX_MESSAGE_BYTES = 1 << 20;
@@ -19,6 +21,24 @@ export class GcsTransfers {
     this.httpsAgent = new https.Agent({ keepAlive: true, proxyEnv });
   }
 
+  /** A multipart request, so that the service checks the hash. */
+  async put(url: string, bytes: Buffer, authorization: OutgoingHttpHeaders, signal: AbortSignal) {
+    const boundary = randomUUID();
+    const metadata = JSON.stringify({ md5Hash: createHash('md5').update(bytes).digest('base64') });
+    const start = (type: string): string => `--${boundary}\r\nContent-Type: ${type}\r\n\r\n`;
+    const body = Buffer.concat([
+      Buffer.from(
+        `${start('application/json')}${metadata}\r\n${start('application/octet-stream')}`,
+      ),
+      bytes,
+      Buffer.from(`\r\n--${boundary}--`),
+    ]);
+    const headers = { ...authorization, 'content-type': `multipart/related; boundary=${boundary}` };
+    const response = await this.send('POST', url, headers, signal, body);
+    if (response.statusCode !== 200) throw await errorOf(response);
+    await readText(response, MAX_MESSAGE_BYTES);
+  }
+
   /**
    * The session URL authorizes the request. The service ignores bytes that it already has, and may
    * keep only the start of a part.
@@ -27,7 +47,8 @@ export class GcsTransfers {
     const end = offset + bytes.length;
     for (let from = offset; from < end;) {
       const headers = { 'content-range': `bytes ${from}-${end - 1}/${isLast ? end : '*'}` };
-      const response = await this.send(uploadId, headers, signal, bytes.subarray(from - offset));
+      const rest = bytes.subarray(from - offset);
+      const response = await this.send('PUT', uploadId, headers, signal, rest);
       const { statusCode = 0 } = response;
       if (statusCode >= 300 && statusCode !== RESUME_INCOMPLETE) throw await errorOf(response);
       const body = await readText(response, MAX_MESSAGE_BYTES);
@@ -50,7 +71,7 @@ export class GcsTransfers {
     signal: AbortSignal,
   ): Promise<Download> {
     const headers = { ...authorization, ...(from > 0 && { range: `bytes=${from}-` }) };
-    const body = await this.send(url, headers, signal);
+    const body = await this.send('GET', url, headers, signal);
     if (body.statusCode !== 200 && body.statusCode !== 206) throw await errorOf(body);
     return { body, isRange: body.statusCode === 206 };
   }
@@ -59,16 +80,31 @@ export class GcsTransfers {
     return url.startsWith('https:') ? this.httpsAgent : this.httpAgent;
   }
 
-  private send(url: string, headers: OutgoingHttpHeaders, signal: AbortSignal, body?: Buffer) {
-    const method = body === undefined ? 'GET' : 'PUT';
+  private send(
+    method: string,
+    url: string,
+    headers: OutgoingHttpHeaders,
+    signal: AbortSignal,
+    body?: Buffer,
+  ) {
     const options = { method, headers, signal, agent: this.agentFor(url) };
     const request = (url.startsWith('https:') ? https : http).request(url, options);
-    return responseTo(request.end(body));
+    if (body === undefined) return responseTo(request.end());
+    return responseTo(inSlices(body).pipe(request.setHeader('content-length', body.length)));
   }
 }
 
 /** In the form of the SDK's errors. */
 async function errorOf(response: IncomingMessage): Promise<Error> {
   const text = await readText(response, MAX_MESSAGE_BYTES);
-  return Object.assign(new Error(text || response.statusMessage), { code: response.statusCode });
+  const { message = text || response.statusMessage, errors } = detailsIn(text);
+  return Object.assign(new Error(message), { code: response.statusCode, errors });
+}
+
+function detailsIn(text: string): { readonly message?: string; readonly errors?: unknown } {
+  try {
+    return (JSON.parse(text) as { error?: object }).error ?? {}; // all fields are optional
+  } catch {
+    return {};
+  }
 }

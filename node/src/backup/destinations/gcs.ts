@@ -1,5 +1,4 @@
 // Google Cloud Storage, with its JSON API and Application Default Credentials.
-import { createHash } from 'node:crypto';
 import { Storage, type Bucket } from '@google-cloud/storage';
 import { GoogleAuth, PassThroughClient } from 'google-auth-library';
 import { messageOf } from '../../base/index.ts';
@@ -15,8 +14,8 @@ import {
   type Part,
 } from './cloud-service.ts';
 import { GcsTransfers } from './gcs-transfers.ts';
-import { proxyOf } from './sdk-proxy.ts';
-import { prepareProxy } from './sdk-proxy.ts';
+import { prepareProxy, proxyOf } from './sdk-proxy.ts';
+import { serviceAccountText } from './service-account.ts';
 import { urlOf } from './urls.ts';
 
 const LOGIN_URLS = ['oauth2', 'www', 'sts', 'iamcredentials'].map(
@@ -28,10 +27,7 @@ const SCOPES = ['iam', 'cloud-platform', 'devstorage.full_control'].map(
 );
 /** Objects need no project. Without one, the SDK would run gcloud to find it. */
 const PROJECT_ID = 'unused';
-const REQUEST_TIMEOUT_MS = 60_000;
 const FIELDS = 'kind,nextPageToken,items(name,size,timeCreated)';
-/** This timeout only closes the connection of an upload that was already abandoned. */
-const UPLOAD_TIMEOUT_MS = 30 * 60_000;
 
 export function gcsService(place: GcsBucket): CloudService {
   const endpoint = place.endpoint || 'https://storage.googleapis.com';
@@ -64,9 +60,9 @@ function listingIn(response: unknown): Listed {
 class GcsClient implements CloudClient {
   private readonly auth: GoogleAuth;
   private readonly bucket: Bucket;
-  private readonly uploadBucket: Bucket;
   private readonly transfers: GcsTransfers;
   private readonly objectsUrl: string;
+  private readonly uploadUrl: string;
 
   constructor(apiEndpoint: string, name: string) {
     // Only an emulator has no TLS, and it gets no token.
@@ -78,23 +74,18 @@ class GcsClient implements CloudClient {
     });
     this.transfers = new GcsTransfers(proxyOf(apiEndpoint)?.url.href);
     const agent = this.transfers.agentFor(apiEndpoint);
-    // The SDK ignores the timeout of a single request.
-    const bucketWithTimeout = (timeout: number): Bucket => {
-      const storage = new Storage({
-        apiEndpoint,
-        authClient: this.auth,
-        useAuthWithCustomEndpoint: !isAnonymous,
-        projectId: PROJECT_ID,
-        retryOptions: { autoRetry: false },
-        timeout,
-      });
-      // The SDK's own agent prefers HTTPS_PROXY even for HTTP.
-      storage.interceptors.push({ resolved: async (options) => ({ ...options, agent }) });
-      return storage.bucket(name);
-    };
-    this.bucket = bucketWithTimeout(REQUEST_TIMEOUT_MS);
-    this.uploadBucket = bucketWithTimeout(UPLOAD_TIMEOUT_MS);
+    const storage = new Storage({
+      apiEndpoint,
+      authClient: this.auth,
+      useAuthWithCustomEndpoint: !isAnonymous,
+      projectId: PROJECT_ID,
+      retryOptions: { autoRetry: false },
+    });
+    // The SDK's own agent prefers HTTPS_PROXY even for HTTP.
+    storage.interceptors.push({ resolved: async (options) => ({ ...options, agent }) });
+    this.bucket = storage.bucket(name);
     this.objectsUrl = `${apiEndpoint}/storage/v1/b/${name}/o`;
+    this.uploadUrl = `${apiEndpoint}/upload/storage/v1/b/${name}/o`;
   }
 
   async list({ prefix, from, limit, token }: PageRequest): Promise<Page> {
@@ -121,12 +112,9 @@ class GcsClient implements CloudClient {
     return { objects, token: nextPageToken || undefined };
   }
 
-  async put(key: string, bytes: Buffer): Promise<void> {
-    await this.authorization();
-    const md5Hash = createHash('md5').update(bytes).digest('base64');
-    // The service checks the hash. The SDK's validation would delete the object after a mismatch.
-    const options = { resumable: false, validation: false, metadata: { md5Hash } };
-    await this.uploadBucket.file(key).save(bytes, options);
+  async put(key: string, bytes: Buffer, signal: AbortSignal): Promise<void> {
+    const url = `${this.uploadUrl}?uploadType=multipart&name=${encodeURIComponent(key)}`;
+    await this.transfers.put(url, bytes, await this.authorization(), signal);
   }
 
   async startUpload(key: string): Promise<string> {
@@ -184,7 +172,7 @@ function identityError(error: unknown): IdentityError {
     return new IdentityError(`Google issued no token for the credentials in ${file}`, details);
   }
   return new IdentityError(
-    'Google issued no token. On GKE, enable Workload Identity Federation and bind the ServiceAccount NAME-backup. Elsewhere, run gcloud auth application-default login, or set GOOGLE_APPLICATION_CREDENTIALS',
+    `Google issued no token. On GKE, enable Workload Identity Federation and bind ${serviceAccountText()}. Elsewhere, run gcloud auth application-default login, or set GOOGLE_APPLICATION_CREDENTIALS`,
     reason,
   );
 }

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { CloudDestination } from './cloud-destination.ts';
+import type { CloudService } from './cloud-service.ts';
 import type { Destination } from './destination.ts';
 import { BackupError } from '../errors.ts';
 import { DirectoryDestination } from './directory.ts';
@@ -15,18 +16,8 @@ import { URL_FORMS, parseAzureUrl, parseGcsUrl, serviceOf } from './urls.ts';
  * @throws BackupError Destination for any other URL
  */
 export async function openDestination(url: string, outageMs = 0): Promise<Destination> {
-  const service = serviceOf(url);
-  if (service === 's3') {
-    const { s3Service, S3_SILENCE_MS } = await import('./s3.ts');
-    return new CloudDestination(s3Service(parseS3Url(url)), { outageMs, silenceMs: S3_SILENCE_MS });
-  }
-  if (service !== undefined) {
-    const cloud =
-      service === 'azure'
-        ? (await import('./azure.ts')).azureService(parseAzureUrl(url))
-        : (await import('./gcs.ts')).gcsService(parseGcsUrl(url));
-    return new CloudDestination(cloud, { outageMs });
-  }
+  const service = await openService(url);
+  if (service !== undefined) return new CloudDestination(service, { outageMs });
   if (url.startsWith('file://')) {
     try {
       return new DirectoryDestination(fileURLToPath(url));
@@ -44,4 +35,12 @@ export async function openDestination(url: string, outageMs = 0): Promise<Destin
     );
   }
   return new DirectoryDestination(resolve(url));
+}
+
+/** Undefined unless the URL names a bucket. */
+export async function openService(url: string): Promise<CloudService | undefined> {
+  const service = serviceOf(url);
+  if (service === 's3') return (await import('./s3.ts')).s3Service(parseS3Url(url));
+  if (service === 'azure') return (await import('./azure.ts')).azureService(parseAzureUrl(url));
+  return service && (await import('./gcs.ts')).gcsService(parseGcsUrl(url));
 }

@@ -6,6 +6,7 @@ import { http } from '../../platform/http.ts';
 import { proxyFor, type ProxySetting } from '../../platform/proxy-settings.ts';
 import { messageOf } from '../../base/index.ts';
 import { BackupError } from '../errors.ts';
+import { inSlices } from './stall-limit.ts';
 
 const CONNECT_TIMEOUT_MS = 5_000;
 
@@ -26,6 +27,8 @@ export class S3Transport {
     const proxyUrl = this.lastProxy?.url.href ?? '';
     const handler = this.handlers.get(proxyUrl) ?? this.createHandler(proxyUrl);
     this.handlers.set(proxyUrl, handler);
+    // Only now, because the SDK does not sign the content of a stream.
+    if (request.body instanceof Uint8Array) request.body = inSlices(request.body);
     return await handler.handle(request, options);
   }
 

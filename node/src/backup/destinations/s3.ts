@@ -34,7 +34,7 @@ import { S3Transport } from './s3-transport.ts';
 import { s3UrlOf, type S3Location } from './s3-url.ts';
 
 /** Some servers send nothing while they assemble a multipart upload. */
-export const S3_SILENCE_MS = 5 * 60_000;
+const ASSEMBLY_MS = 5 * 60_000;
 const MAX_PARTS = 10_000;
 /** The SDK requires a region even for servers that ignore it. */
 const DEFAULT_REGION = 'us-east-1';
@@ -55,6 +55,7 @@ export function s3Service(place: S3Location): CloudService {
     prefix,
     partBytes,
     parallelParts: 2,
+    assemblyMs: ASSEMBLY_MS,
     cannotSeek: isDirectoryBucket(place),
     async connect() {
       const client = new S3Client(configOf(place, transport));
