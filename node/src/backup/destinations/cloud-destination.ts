@@ -1,5 +1,4 @@
 // Stores backups in S3, Azure Blob Storage or Google Cloud Storage.
-import { buffer } from 'node:stream/consumers';
 import { backupOf } from '../manifest.ts';
 import { inPieces } from '../pieces.ts';
 import { CloudRequests, DEFAULT_TIMING, type Timing } from './cloud-requests.ts';
@@ -88,10 +87,17 @@ export class CloudDestination implements Destination {
     );
   }
 
-  get(name: string): Promise<Uint8Array> {
-    return this.requests.send('read', async (client, signal) =>
-      buffer((await client.download(this.prefix + name, 0, signal)).body),
-    );
+  get(name: string, onProgress?: () => void): Promise<Uint8Array> {
+    return this.requests.send('read', async (client, signal) => {
+      const { body } = await client.download(this.prefix + name, 0, signal);
+      const pieces: Buffer[] = [];
+      // No encoding is set.
+      for await (const piece of body as AsyncIterable<Buffer>) {
+        pieces.push(piece);
+        onProgress?.();
+      }
+      return Buffer.concat(pieces);
+    });
   }
 
   async *read(name: string, from: number): AsyncGenerator<Uint8Array, void, undefined> {

@@ -51,9 +51,10 @@ export interface Destination {
   put(name: string, content: Uint8Array): Promise<void>;
   /**
    * Reads a small object.
+   * @param onProgress may be called as its content arrives
    * @throws BackupError NotFound
    */
-  get(name: string): Promise<Uint8Array>;
+  get(name: string, onProgress?: () => void): Promise<Uint8Array>;
   /**
    * Streams an object from byte offset `from`. The stream can fail midway; read-backup.ts resumes
    * it.

@@ -21,7 +21,7 @@ export class WatchedSource {
         const listing = inner.openListing();
         return (after, limit) => this.request(() => listing(after, limit));
       },
-      get: (name) => this.request(() => inner.get(name)),
+      get: (name) => this.request(() => inner.get(name, () => this.progressed())),
       read: (name, from) => this.stream(inner.read(name, from)),
       prepare: readOnly,
       write: readOnly,
@@ -66,6 +66,11 @@ export class WatchedSource {
     } finally {
       this.pending.delete(reject);
     }
+  }
+
+  private progressed(): void {
+    // An interrupted download continues in the background.
+    if (this.pending.size > 0) this.unansweredSinceMs = this.clock.monotonicMs();
   }
 
   private responded(): void {
