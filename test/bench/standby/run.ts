@@ -1,7 +1,7 @@
 /**
  * Measures a standby, and prints the tables of test/bench/results/standby.md.
  *
- *   npm run bench:standby -- [--small] [lag] [promotion] [memory]
+ *   npm run bench:standby -- [--small] [lag] [promotion] [memory] [requests]
  *
  * --small omits the runs with 2 GB, which need 20 GB of disk.
  */
@@ -11,6 +11,7 @@ import { asMarkdown, type Cells } from '../lib/table.ts';
 import { lagCells } from './lag.ts';
 import { memoryCells } from './memory.ts';
 import { promotionCells } from './promotion.ts';
+import { requestCells } from './requests.ts';
 
 const [SMALL, LARGE] = [100e6, 2e9];
 
@@ -23,6 +24,7 @@ const parts = new Map<string, () => Promise<Cells>>([
   ['lag', () => lagCells(SMALL)],
   ['promotion', () => promotionCells(sizes)],
   ['memory', () => memoryCells(sizes)],
+  ['requests', requestCells],
 ]);
 const unknown = positionals.find((name) => !parts.has(name));
 if (unknown !== undefined)
