@@ -640,12 +640,15 @@ standby:
       # under one of extraVolumeMounts.
       keyFile: ""
   # Promote this standby. planned waits until the source has stepped down for it, and loses nothing.
-  # forced does not wait, and loses the writes that were not archived; it also undoes stepDownFor.
-  # One of none, planned, forced.
+  # forced does not wait, and loses the writes that were not archived. detached starts a drill on
+  # its copy, and leaves the primary alone. One of none, planned, forced, detached.
   promote: none
-  # Stop serving clients permanently, so that this standby can be promoted: NAMESPACE/NAME, or NAME
-  # if both clusters are local. Removing the setting does not undo it.
+  # Stop serving clients permanently, so that a standby can be promoted: the token from that
+  # standby's status. It works once, and removing it does not undo the step-down.
   stepDownFor: ""
+  # Let promote: forced discard the writes of a cluster that has taken over, or undo a step-down.
+  # The refusal shows the value.
+  discardSuccessor: ""
 
 # Automatic compaction of key history.
 autoCompaction:

@@ -1164,15 +1164,20 @@ export interface StandbyArgs {
   from?: StandbyFromArgs;
   /**
    * Promote this standby. planned waits until the source has stepped down for it, and loses
-   * nothing. forced does not wait, and loses the writes that were not archived; it also undoes
-   * stepDownFor. Default: none.
+   * nothing. forced does not wait, and loses the writes that were not archived. detached starts
+   * a drill on its copy, and leaves the primary alone. Default: none.
    */
   promote?: Input<Promotion>;
   /**
-   * Stop serving clients permanently, so that this standby can be promoted: NAMESPACE/NAME, or
-   * NAME if both clusters are local. Removing the setting does not undo it.
+   * Stop serving clients permanently, so that a standby can be promoted: the token from that
+   * standby's status. It works once, and removing it does not undo the step-down.
    */
   stepDownFor?: Input<string>;
+  /**
+   * Let promote: forced discard the writes of a cluster that has taken over, or undo a
+   * step-down. The refusal shows the value.
+   */
+  discardSuccessor?: Input<string>;
 }
 
 /**
@@ -1289,10 +1294,15 @@ export interface StandbyGcsArgs {
 
 /**
  * Promote this standby. planned waits until the source has stepped down for it, and loses
- * nothing. forced does not wait, and loses the writes that were not archived; it also undoes
- * stepDownFor.
+ * nothing. forced does not wait, and loses the writes that were not archived. detached starts a
+ * drill on its copy, and leaves the primary alone.
  */
-export const Promotion = { none: 'none', planned: 'planned', forced: 'forced' } as const;
+export const Promotion = {
+  none: 'none',
+  planned: 'planned',
+  forced: 'forced',
+  detached: 'detached',
+} as const;
 export type Promotion = (typeof Promotion)[keyof typeof Promotion];
 
 /** Automatic compaction of key history. */

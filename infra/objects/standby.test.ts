@@ -25,13 +25,13 @@ const problemsOf = (input: ClusterConfigInput) =>
 test('neither a promotion nor a step-down restarts a member', () => {
   const template = memberTemplate(setupOf({ standby: { from } }));
   const promoted = setupOf({ standby: { from, promote: 'forced' } });
-  const steppedDown = setupOf({ standby: { from, stepDownFor: 'east/db' } });
+  const steppedDown = setupOf({ standby: { from, stepDownFor: 'east/db@1' } });
   expect([promoted, steppedDown].map(memberTemplate)).toEqual([template, template]);
   expect(statefulSet(promoted).metadata.annotations).toHaveProperty(
     ['binnacle.dev/promote'],
     'forced',
   );
-  expect(JSON.stringify(archiveDeployment(steppedDown))).toContain('"--step-down-for=east/db"');
+  expect(JSON.stringify(archiveDeployment(steppedDown))).toContain('"--step-down-for=east/db@1"');
 });
 
 test("members read the source's prefix with the key of backup.encryption", () => {

@@ -13,7 +13,8 @@ import {
   USER_PARTITION,
 } from '../../node/src/kubernetes/rollout-fields.ts';
 import { LEADER_ZONES } from '../../node/src/kubernetes/leader-zones.ts';
-import { PROMOTE } from '../../node/src/kubernetes/standby.ts';
+import { hasStandby } from '../../node/src/cluster-config/standby-source.ts';
+import { ARCHIVES, DISCARD_SUCCESSOR, PROMOTE } from '../../node/src/kubernetes/standby.ts';
 import { STORAGE_GENERATION } from '../../node/src/kubernetes/volume-marks.ts';
 import { auditFlags, compactionFlags, quotaBytes } from '../../node/src/cluster-config/index.ts';
 import { AUDIT_POLICY, canonicalJson, jobHash } from './kit-json.ts';
@@ -59,7 +60,8 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
   const { config } = setup;
   const { generation } = config.storage;
   const { leaderZones } = config.placement;
-  const { promote } = config.standby;
+  const { promote, discardSuccessor } = config.standby;
+  const archives = config.backup.enabled && config.backup.continuous;
   const names = namesOf(setup);
   const common = commonOf(setup);
   return {
@@ -76,6 +78,8 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
       ...(leaderZones.length > 0 && { [LEADER_ZONES]: leaderZones.join() }),
       ...(config.backup.enabled && !config.backup.startEmpty && { [CHECKS_BACKUPS]: 'true' }),
       ...(promote !== 'none' && { [PROMOTE]: promote }),
+      ...(discardSuccessor !== '' && { [DISCARD_SUCCESSOR]: discardSuccessor }),
+      ...(hasStandby(config) && archives && { [ARCHIVES]: 'true' }),
     }),
     spec: {
       replicas: config.stopped ? 0 : config.members,

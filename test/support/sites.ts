@@ -151,6 +151,12 @@ export class Site {
     });
   }
 
+  /** What the primary needs to step down for this standby. */
+  async token(): Promise<string> {
+    const shown = async () => /stepDownFor: (\S+)/.exec(await this.binnacle('status'))?.[1];
+    return (await eventually(`${this.name} to print its token`, shown))!;
+  }
+
   /** Resolves when every member has what the source has acknowledged so far. */
   async catchUpWith(source: Site): Promise<void> {
     using root = new Client(source.credentials());
@@ -198,7 +204,7 @@ export async function startSites({ east, west }: Sites, { sharesSeed = true } = 
 
 /** Resolves when `to` serves. */
 export async function move(from: Site, to: Site): Promise<void> {
-  from.write({ standby: { stepDownFor: to.name } });
+  from.write({ standby: { stepDownFor: await to.token() } });
   to.write({ standby: { from: from.asSource, promote: 'planned' } });
   await untilServing(to);
 }

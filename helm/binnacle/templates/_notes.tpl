@@ -41,7 +41,7 @@ standby.from is set: a standby serves no client until it is promoted (docs/tasks
 {{- end }}
 {{- with .Values.standby.stepDownFor }}
 
-standby.stepDownFor is set: the cluster stops serving clients permanently. Set standby.promote=planned on {{ . }}.
+standby.stepDownFor is set: if the token is current, the cluster stops serving clients permanently. Set standby.promote=planned on {{ splitList "@" . | first }}.
 {{- end }}
 
 Wait until the cluster serves with this configuration, then check its status:

@@ -115,6 +115,12 @@ binnacle.dev/storage-generation: {{ int .Values.storage.generation | toString | 
 {{- if ne .Values.standby.promote "none" }}
 binnacle.dev/promote: {{ .Values.standby.promote }}
 {{- end }}
+{{- with .Values.standby.discardSuccessor }}
+binnacle.dev/discard-successor: {{ quote . }}
+{{- end }}
+{{- if and (include "binnacle.hasStandby" .) .Values.backup.enabled .Values.backup.continuous }}
+binnacle.dev/archives: "true"
+{{- end }}
 {{- /* Members recognize by the revision that `helm rollback` repeats a request that was used. */}}
 {{- if and (eq .Values.standby.promote "forced") (include "binnacle.revision" .) }}
 binnacle.dev/promote-revision: {{ include "binnacle.revision" . | quote }}

@@ -93,9 +93,5 @@ The result is JSON with env, envFrom, volumes, volumeMounts and labels.
       "standby.from: names this cluster's own backups, which it would prune after a promotion; set standby.from.cluster to the source, or give each cluster its own prefix or path" }}
 {{- end }}
 {{- end }}
-{{- if and .Values.standby.stepDownFor (not (contains "/" .Values.standby.stepDownFor)) }}
-{{- $found = append $found
-      "standby.stepDownFor: has no namespace, so no standby on Kubernetes could take over; write NAMESPACE/NAME, such as west/binnacle" }}
-{{- end }}
 {{- toJson $found }}
 {{- end }}

@@ -30,7 +30,9 @@ export const STANDBY: readonly ClusterConfigInput[] = [
         timeline: '0123456789012345',
         encryption: { secret: 'east-key' },
       },
-      stepDownFor: 'east/db',
+      promote: 'forced',
+      stepDownFor: 'east/db@0123',
+      discardSuccessor: 'east/db@4567',
     },
     networkPolicy: { enabled: true },
   },
@@ -58,7 +60,7 @@ export const STANDBY: readonly ClusterConfigInput[] = [
 ];
 
 export const STANDBY_CONTRADICTIONS: readonly ClusterConfigInput[] = [
-  { backup: archived, standby: { stepDownFor: 'west' } },
+  { standby: { promote: 'detached' } },
   { backup: archived, standby: { from: { destination: { kind: 'backup' } } } },
   { backup: archived, standby: { from: { destination: { kind: 's3', s3 } } } },
   {

@@ -4,6 +4,7 @@
 // The entry is a request to list alarms, which every version of etcd and Binnacle applies without
 // effect. The fields are in its header. It also sets the request's legacy `id` field, which no
 // client can do, so a client cannot forge one.
+import type { Installation } from '../base/index.ts';
 import { EntryType, type Entry } from '../wire/gen/raft.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import { AlarmRequest } from '../wire/gen/rpc.ts';
@@ -49,6 +50,8 @@ export interface Timestamp {
   readonly progress: ArchiveProgress;
   /** The leader's version of Binnacle. Versions before 0.10 do not record it. */
   readonly version?: string;
+  /** Tells standbys whom they follow. Versions before 0.11 do not record it. */
+  readonly installation?: Installation | undefined;
 }
 
 /**

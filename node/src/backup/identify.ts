@@ -1,12 +1,12 @@
-// Finds out which of the backups at a destination are those of a running cluster. Its ID is not
-// enough, because the same flags give the same ID, so its data is compared too.
+// Finds out which of the backups at a destination are those of a running cluster. The same flags
+// give the same cluster ID, so its installation and its data are compared too.
 import { randomBytes } from 'node:crypto';
 import { GrpcStatus, formatId, isEtcdError } from '../base/index.ts';
 import { statusOf } from '../client/errors.ts';
 import type { Client } from '../client/index.ts';
 import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import type { OriginResponse } from '../wire/gen/archive.ts';
-import { parsePromotion } from './archive/promotions.ts';
+import { isInDrill, provenanceOf } from './archive/promotions.ts';
 import { loadArchive } from './archive/catalog.ts';
 import { acceptanceOf, type Catalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
@@ -46,15 +46,18 @@ export async function identify(
   const member = mostCurrent(await surveyMembers(client));
   // Without it, a link can only be missing, and the next backup adds it.
   const origin = await originOf(client, member).catch(() => undefined);
-  rejectSteppedDown(origin);
+  requirePrimary(origin);
+  const provenance = origin && provenanceOf(origin);
+  const installation = provenance?.installation?.id;
   const clusterId = formatId(member.status.header.clusterId);
   const known = new Lineages(catalog, owner);
-  const { same, copied } = await compare(client, member, known);
+  const { same, copied } = await compare(client, member, known, installation);
   const isTaken = known.instances.some(({ id }) => id === clusterId);
-  const promotedFrom = origin?.promotion && parsePromotion(origin.promotion).sourceId;
+  const promotedFrom = provenance?.promotion?.sourceId;
   const found = {
     clusterId,
     instance: same?.id ?? (isTaken ? `${clusterId}-${randomBytes(3).toString('hex')}` : clusterId),
+    installation,
     follows: accepts ? known.instances.map(({ id }) => id) : copied.map(({ id }) => id),
     formerMembers: origin?.formerMembers ?? [],
     ...(promotedFrom && { promotedFrom }),
@@ -76,10 +79,15 @@ export async function identify(
 }
 
 /**
- * Such a cluster rejects reads with an error that the client would retry for ever.
+ * A cluster that has stepped down rejects reads with an error that the client would retry for ever.
  * @throws BackupError Refused
  */
-export function rejectSteppedDown(origin: OriginResponse | undefined): void {
+export function requirePrimary(origin: OriginResponse | undefined): void {
+  if (origin !== undefined && isInDrill(provenanceOf(origin)))
+    throw new BackupError(
+      'Refused',
+      "the cluster is a standby in a drill, so it can be neither backed up nor restored: its data would pass for the primary's. To keep that data, run 'binnacle ctl snapshot save'",
+    );
   if (!origin?.steppedDownFor) return;
   throw new BackupError(
     'Refused',
@@ -109,25 +117,37 @@ const lastOf = ({ backups }: Instance): Manifest =>
   backups.find(({ failed }) => failed === null) ?? backups[0]!;
 
 /** The instance that the member belongs to, or else those whose whole history it has. */
-async function compare(client: Client, member: SourceMember, known: Lineages) {
+async function compare(
+  client: Client,
+  member: SourceMember,
+  known: Lineages,
+  installation: string | undefined,
+) {
   const id = formatId(member.status.header.clusterId);
   const possible: Instance[] = [];
+  const isForeign = (one: Instance): boolean =>
+    installation !== undefined && ![installation, undefined].includes(one.installation);
   // The history of an empty cluster is the start of every other one, so it is tried last.
   const candidates = known.instances
-    .filter(({ clusterId }) => clusterId === id)
+    .filter((one) => one.clusterId === id && !isForeign(one))
     .toSorted((a, b) => Number(b.hasData) - Number(a.hasData));
   for (const one of candidates) {
     if (!one.hasData && possible.length > 0) break;
     const holds = !one.hasData || (await holdsDataOf(client, member, lastOf(one)));
-    if (holds === true) return { same: one, copied: [] };
+    const isInstalled = installation !== undefined && one.installation === installation;
+    if (holds ?? isInstalled) return { same: one, copied: [] };
     if (holds === undefined) possible.push(one);
   }
   const [newest] = possible;
   if (newest && possible.every((one) => known.lineageOf(newest).includes(one)))
     return { same: newest, copied: [] };
   const copied: Instance[] = [];
-  for (const one of known.latest().filter(({ hasData }) => hasData))
-    if (one.clusterId !== id && (await holdsDataOf(client, member, lastOf(one)))) copied.push(one);
+  for (const one of known.latest().filter(({ hasData }) => hasData)) {
+    if (candidates.includes(one)) continue;
+    // Another installation with the same cluster ID has kept or copied the volumes.
+    const holds = await holdsDataOf(client, member, lastOf(one));
+    if (holds ?? one.clusterId === id) copied.push(one);
+  }
   return { same: undefined, copied };
 }
 

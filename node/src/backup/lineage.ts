@@ -26,6 +26,8 @@ export function identityOf(backup: Manifest): Identity {
 export interface Instance {
   readonly id: string;
   readonly clusterId: string;
+  /** Undefined for the backups of versions before 0.11, and of members started by hand. */
+  readonly installation: string | undefined;
   /** Newest first. Empty for a running cluster that has none yet. */
   readonly backups: readonly Manifest[];
   readonly links: readonly Lineage[];
@@ -84,7 +86,8 @@ export class Lineages {
       earlier.every(
         (other) => other === one || this.precedes(one, other) || this.precedes(other, one),
       );
-    const isCertain = (one: Instance) => isRestoredAs(one, instance) || this.isAccepted(one);
+    const isCertain = (one: Instance) =>
+      isSameInstallation(one, instance) || isRestoredAs(one, instance) || this.isAccepted(one);
     return [instance, ...earlier.filter((one) => isCertain(one) || isAlone(one))];
   }
 
@@ -159,14 +162,22 @@ export class Lineages {
       backups.some(({ content }) => content.revision > 1) ||
       this.timelinesOf({ id, clusterId }).some(({ end }) => end.revision > 1);
     const sinceMs = Math.min(...datesMs, ...startsMs);
-    return { id, clusterId, backups, links, sinceMs, untilMs: Math.max(...datesMs), hasData };
+    const untilMs = Math.max(...datesMs);
+    const installation = links.find((one) => one.installation)?.installation;
+    return { id, clusterId, installation, backups, links, sinceMs, untilMs, hasData };
   }
 }
+
+const isSameInstallation = (a: Instance, b: Instance): boolean =>
+  a.installation !== undefined && a.installation === b.installation;
 
 function isLinked(later: Instance, earlier: Instance): boolean {
   // Before 0.10, a manifest recorded only that its cluster was unrelated; see catalog.ts.
   const isUnmarked = ({ backups }: Instance) => backups.some(({ lineage }) => !lineage);
+  // An installation without persistent volumes can also start empty again.
+  const isRestored = later.links.some(({ formerMembers = [] }) => formerMembers.length > 0);
   return (
+    (isRestored && isSameInstallation(earlier, later) && earlier.untilMs < later.sinceMs) ||
     isRestoredAs(earlier, later) ||
     (isUnmarked(later) && isUnmarked(earlier)) ||
     later.links.some(

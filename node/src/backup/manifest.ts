@@ -60,6 +60,8 @@ export interface RestoreLink {
 export interface Lineage {
   /** The cluster ID, with a suffix if another cluster at the destination has the same one. */
   readonly instance: string;
+  /** The ID of its installation, as a standby knows it. Versions before 0.11 do not record it. */
+  readonly installation?: string | undefined;
   /** The other instances that a restore or `backup accept` links to this one. */
   readonly follows: readonly string[];
   /** The members that had this data before it was restored. */
@@ -218,6 +220,7 @@ const essentials = z.object({
   lineage: z
     .object({
       instance: z.string(),
+      installation: z.string().optional(),
       follows: z.array(z.string()),
       formerMembers: z.array(z.string()).optional(),
       promotedFrom: z.string().optional(),

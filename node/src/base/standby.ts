@@ -1,5 +1,6 @@
 // What the members of a standby record and report, on Kubernetes and in a local cluster alike. See
 // docs/design/standby.md. Clusters are named NAMESPACE/NAME, or NAME outside Kubernetes.
+import type { Installation } from './installation.ts';
 
 export const CLUSTER_REFERENCE = /^([a-z0-9][a-z0-9-]{0,62}\/)?[A-Za-z0-9][\w.-]{0,252}$/;
 
@@ -11,6 +12,8 @@ export interface StepDown {
   /** Random. */
   readonly id: string;
   readonly successor: string;
+  /** The ID of its installation. Version 0.10 does not record it. */
+  readonly successorId?: string | undefined;
   /** The successor was already promoted, so this entry promotes nobody. */
   readonly isSuperseded: boolean;
 }
@@ -19,9 +22,10 @@ export interface StepDown {
 export interface CopyPosition {
   readonly source: string;
   readonly sourceId: string;
+  readonly sourceInstallation?: string | undefined;
   /** The IDs of the members that have had this data, newest first. */
   readonly formerMembers: readonly string[];
-  /** The highest epoch that the data or the source's destination shows. */
+  /** That of the source. */
   readonly epoch: number;
   /** Empty for the data of a cluster that promotes itself. */
   readonly timeline: string;
@@ -41,16 +45,25 @@ export interface CopyPosition {
 export interface PromotionMark {
   /** Random. */
   readonly id: string;
-  /** Increases with each promotion of the same data. */
   readonly epoch: number;
-  readonly kind: 'planned' | 'forced';
+  /** `detached` starts a drill, which replaces no cluster and is never announced. */
+  readonly kind: 'planned' | 'forced' | 'detached';
   readonly cluster: string;
   readonly clusterId: string;
+  /** Version 0.10 records no installations. */
+  readonly installation?: string | undefined;
   /** The cluster that it replaces. */
   readonly source: string;
   readonly sourceId: string;
+  readonly sourceInstallation?: string | undefined;
+  /** The installation of the source's successor, which it replaces too. */
+  readonly discarded?: string | undefined;
   readonly formerMembers: readonly string[];
 }
+
+/** The installations that a promotion replaces. */
+export const replacedBy = ({ sourceInstallation, discarded }: PromotionMark): string[] =>
+  [sourceInstallation, discarded].filter((id) => id !== undefined);
 
 export interface Promotion extends PromotionMark {
   readonly position: CopyPosition;
@@ -64,10 +77,28 @@ export interface Promotion extends PromotionMark {
   readonly generation?: number;
 }
 
+/** The source that a standby keeps to, whoever else archives under its name. */
+export interface Followed {
+  readonly installation: Installation;
+  readonly clusterId: string;
+  /** Undefined until a member has a copy. */
+  readonly timeline?: string | undefined;
+}
+
+/** On Kubernetes, only the archiver can read the cluster's own destination. Members ask it. */
+export interface Inquiry {
+  /** The number of the last request, and of the last one that has been answered. */
+  readonly asked: number;
+  readonly answered: number;
+  readonly promotions: readonly PromotionMark[];
+  /** Why the destination could not be read, or ''. */
+  readonly error: string;
+}
+
 /** The role of a cluster. Its members change it with conditional writes. */
 export interface StandbyState {
   readonly role: 'standby' | 'primary';
-  /** The highest epoch that this cluster has acted on. */
+  /** The installation's epoch. A standby has that of the cluster that replaced it, if one did. */
   readonly epoch: number;
   /** The requests for a forced promotion that must not cause another one. */
   readonly usedRequests: readonly string[];
@@ -76,8 +107,15 @@ export interface StandbyState {
   /** The cluster is undoing its own step-down, and follows no source. */
   readonly isPromotingItself?: boolean;
   /** The last one. */
-  readonly promotion?: Promotion;
+  readonly promotion?: Promotion | undefined;
+  readonly followed?: Followed | undefined;
+  readonly inquiry?: Inquiry | undefined;
+  /** Members start without reading standby.from. This ends when one of them has read it. */
+  readonly isStartCheckWaived?: boolean | undefined;
 }
+
+export const isDrill = (state: StandbyState | undefined): boolean =>
+  state?.role === 'primary' && state.promotion?.kind === 'detached';
 
 export const NEW_STANDBY: StandbyState = {
   role: 'standby',
@@ -103,6 +141,8 @@ export interface StandbyProgress {
   readonly steppedDownFor: string;
   /** Why the member does not follow or is not promoted; empty if nothing prevents it. */
   readonly problem: string;
+  /** The value for the primary's standby.stepDownFor; empty unless the copy is current. */
+  readonly token: string;
 }
 
 export const NO_PROGRESS: StandbyProgress = {
@@ -114,6 +154,7 @@ export const NO_PROGRESS: StandbyProgress = {
   isDestinationSilent: false,
   steppedDownFor: '',
   problem: '',
+  token: '',
 };
 
 const timeText = (timeMs: number): string => new Date(timeMs).toISOString();
@@ -134,12 +175,21 @@ export function standbySummary(progress: StandbyProgress): string {
     .join('; ');
 }
 
+/** The token, if a majority of the members can take over with it; otherwise ''. */
+export function agreedToken(tokens: readonly (string | undefined)[], members: number): string {
+  const isAgreed = (token: string | undefined) =>
+    tokens.filter((one) => one === token).length > members / 2;
+  return tokens.find(isAgreed) ?? '';
+}
+
 /** The plan of a promotion. */
 export function promotionSummary(promotion: Promotion): string {
   const { kind, source, position, revisionBump, absent } = promotion;
   const { revision, completeUntilMs, timeline, isAtEnd } = position;
   if (kind === 'planned')
     return `planned promotion at the step-down of ${source}: no acknowledged write is lost, and revisions continue from ${revision}`;
+  if (kind === 'detached')
+    return `drill with the data of ${source} up to ${timeText(completeUntilMs)} (revision ${revision}); its writes are neither archived nor backed up, and are set aside when it ends`;
   const data =
     timeline === ''
       ? `the data is complete up to this cluster's step-down for ${source} (revision ${revision})`

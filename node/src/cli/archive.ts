@@ -5,13 +5,15 @@ import {
   openDestination,
   runArchiver,
   takeBaseBackup,
+  type Destination,
 } from '../backup/index.ts';
 import { DEFAULT_WINDOW } from '../backup/settings.ts';
 import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
-import { CLUSTER_REFERENCE, printable } from '../base/index.ts';
+import { printable } from '../base/index.ts';
 import { Client } from '../client/index.ts';
 import { archiveSummary } from '../client/archive-summary.ts';
-import type { KitFile } from '../kubernetes/index.ts';
+import { KubernetesApi, RecordStore, type KitFile } from '../kubernetes/index.ts';
+import { answerInquiries } from '../recovery/standby/inquiry.ts';
 import { durationMs } from '../server-flags/duration.ts';
 import { accessOf, kitFile } from './backup/cluster.ts';
 import {
@@ -24,7 +26,6 @@ import {
 import { kitStatus } from './backup/kit-status.ts';
 import { printBackups } from './backup/list.ts';
 import { settingsOf } from './backup/settings.ts';
-import { quoted } from './ctl/quoted.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, durationFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
 import { loginOf } from '../terminal/login.ts';
@@ -54,7 +55,7 @@ const FLAGS = [
   textFlag(
     'step-down-for',
     '',
-    'Make the cluster stop serving for good, in favor of the standby with this name.',
+    'Make the cluster stop serving for good, in favor of the standby that has printed this token.',
   ),
   boolFlag('base-backup', 'Take a base backup now and exit. The archiver can keep running.'),
   boolFlag('status', 'Print the lag of the archive and exit.'),
@@ -104,7 +105,7 @@ async function archive(given: string, flags: Flags, kit: KitFile | undefined): P
     windowMs: /^0[dhms]?$/.test(flags.text('window')) ? 0 : periodMs(flags, 'window', '1m'),
     baseIntervalMs: periodMs(flags, 'base-interval', '1m'),
     baseEntries: flags.number('base-entries'),
-    stepDownFor: successorOf(flags),
+    stepDownFor: flags.text('step-down-for') || undefined,
     holdMs: periodMs(flags, 'hold', '1m'),
   };
   if (settings.baseEntries < 100) throw new UsageError('--base-entries must be at least 100');
@@ -120,6 +121,7 @@ async function archive(given: string, flags: Flags, kit: KitFile | undefined): P
       const saved = (await loadCatalog(destination)).backups.filter((one) => one.name === name);
       return printBackups(flags, saved);
     }
+    using _ = isInPod && status ? answering(kit, destination) : undefined;
     await runArchiver({ ...options, signal: stopSignal() });
     note(
       `stopped. Members keep the log for ${flags.text('hold')} so that archiving can resume; 'binnacle archive --disable' turns it off now`,
@@ -130,14 +132,18 @@ async function archive(given: string, flags: Flags, kit: KitFile | undefined): P
   }
 }
 
-/** @throws UsageError */
-function successorOf(flags: Flags): string | undefined {
-  if (!flags.isGiven('step-down-for')) return undefined;
-  const name = flags.text('step-down-for');
-  if (CLUSTER_REFERENCE.test(name)) return name;
-  throw new UsageError(
-    `--step-down-for ${quoted(name)} is not a valid cluster: use NAME or, on Kubernetes, NAMESPACE/NAME`,
-  );
+/** Runs until it is disposed. */
+function answering({ name, namespace }: KitFile, destination: Destination): Disposable {
+  const api = KubernetesApi.fromPod();
+  const stopped = new AbortController();
+  const records = new RecordStore(api, { namespace, statefulSet: name });
+  void answerInquiries(records, destination, stopped.signal);
+  return {
+    [Symbol.dispose]() {
+      stopped.abort();
+      api.close();
+    },
+  };
 }
 
 /**

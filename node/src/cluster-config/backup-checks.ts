@@ -67,11 +67,6 @@ export function podBackupProblems(config: ClusterConfig, namespace: string): Key
       'backup.secondary.destination',
       "is the same place as backup.destination, so each retention would delete the other's backups; use another bucket, prefix, claim or path",
     ),
-    ...when(
-      standby.stepDownFor !== '' && !standby.stepDownFor.includes('/'),
-      'standby.stepDownFor',
-      'has no namespace, so no standby on Kubernetes could take over; write NAMESPACE/NAME, such as west/binnacle',
-    ),
     ...unmounted('backup.secondary.destination.path', secondary.destination.path),
     ...unmounted('backup.secondary.encryption.keyFile', secondary.encryption.keyFile),
     ...unmounted('backup.destination.path', backup.destination.path),

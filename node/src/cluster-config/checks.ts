@@ -35,6 +35,8 @@ export const OWN_FLAGS: ReadonlySet<string> = new Set([
   'audit-policy-file',
   'tls-dir',
   'client-state-dir',
+  'installation',
+  'replaced-by',
   'cert-file',
   'key-file',
   'trusted-ca-file',

@@ -190,19 +190,22 @@ const STANDBY: readonly Conflict[] = [
     message:
       'is none, so the cluster would not be a standby; set it to backup, volume, s3, azure, gcs or directory',
   })),
-  ...['planned', 'forced'].map((promote) => ({
-    when: { 'standby.promote': is(promote), 'standby.stepDownFor': SET },
-    key: 'standby.stepDownFor',
-    message:
-      'cannot be combined with standby.promote; set promote: none to step down, or remove stepDownFor to promote',
-  })),
   {
     when: { 'standby.stepDownFor': SET, 'backup.continuous': is(false) },
     key: 'standby.stepDownFor',
     message: 'requires the archive that the standby follows; set backup.continuous: true',
   },
   {
-    when: { 'standby.promote': is('planned'), 'standby.from.destination.kind': is('none') },
+    when: { 'standby.promote': is('detached'), 'standby.from.destination.kind': is('none') },
+    key: 'standby.promote',
+    message: 'is detached, but the cluster has no source; set standby.from, or set promote: none',
+  },
+  {
+    when: {
+      'standby.promote': is('planned'),
+      'standby.from.destination.kind': is('none'),
+      'standby.stepDownFor': UNSET,
+    },
     key: 'standby.promote',
     message: 'is planned, but the cluster has no source; set standby.from, or set promote: none',
   },

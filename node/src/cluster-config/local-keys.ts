@@ -39,6 +39,7 @@ export const LOCAL_KEYS: Readonly<Record<string, string>> = {
   bootstrap: 'Used at a start when no member has data',
   'standby.from': 'Members restart',
   'standby.promote': 'The members are promoted',
+  'standby.discardSuccessor': 'Used by a forced promotion',
   'standby.stepDownFor': 'The archiver restarts, and the cluster steps down',
   clients: 'The user, role, limits and files of the client are updated',
 };

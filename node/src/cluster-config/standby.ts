@@ -1,7 +1,10 @@
 // standby: following another cluster's archive, and moving the primary role between two clusters.
 import { encryption } from './backup.ts';
-import { choice, section } from './fields.ts';
+import { choice, optionalText, section } from './fields.ts';
 import { clusterName, sourceDestination, timelineId } from './source.ts';
+
+/** The members check the rest, and report what is wrong with it. */
+const reference = (what: string) => optionalText(what, /^[\w./@-]+$/);
 
 const from = section({
   destination: sourceDestination({
@@ -26,12 +29,15 @@ export const standby = section({
     .describe(
       'Follow the archive of another cluster, and serve no client until promoted. A change restarts the members.',
     ),
-  promote: choice('Promotion', ['none', 'planned', 'forced'])
+  promote: choice('Promotion', ['none', 'planned', 'forced', 'detached'])
     .default('none')
     .describe(
-      'Promote this standby. planned waits until the source has stepped down for it, and loses nothing. forced does not wait, and loses the writes that were not archived; it also undoes stepDownFor.',
+      'Promote this standby. planned waits until the source has stepped down for it, and loses nothing. forced does not wait, and loses the writes that were not archived. detached starts a drill on its copy, and leaves the primary alone.',
     ),
-  stepDownFor: clusterName.describe(
-    'Stop serving clients permanently, so that this standby can be promoted: NAMESPACE/NAME, or NAME if both clusters are local. Removing the setting does not undo it.',
+  stepDownFor: reference("the token that the standby's status shows after `stepDownFor:`").describe(
+    "Stop serving clients permanently, so that a standby can be promoted: the token from that standby's status. It works once, and removing it does not undo the step-down.",
+  ),
+  discardSuccessor: reference('the value that the refused promotion has named').describe(
+    'Let promote: forced discard the writes of a cluster that has taken over, or undo a step-down. The refusal shows the value.',
   ),
 });

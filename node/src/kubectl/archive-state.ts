@@ -1,4 +1,5 @@
 // Queries the state of continuous archiving in a member pod.
+import { isDrill } from '../base/index.ts';
 import { ARCHIVE_STATUS_ARGS, archiveStateOf, type ArchiveState } from '../status/archive-state.ts';
 import type { Kubectl } from './kubectl.ts';
 import { readRole } from './role.ts';
@@ -21,7 +22,8 @@ export async function gatherArchiveState(
 ): Promise<ArchiveState | undefined> {
   const found = await kubectl.try(['get', 'deployment', `${cluster}-archive`, '-o', 'name']);
   if (found.stdout.trim() === '') return undefined;
-  if ((await readRole(kubectl, cluster))?.role === 'standby') return PAUSED;
+  const role = await readRole(kubectl, cluster);
+  if (role?.role === 'standby' || isDrill(role)) return PAUSED;
   if (pod === undefined) return archiveStateOf('');
   return archiveStateOf((await kubectl.tryInPod(pod, ARCHIVE_STATUS_ARGS)).stdout);
 }

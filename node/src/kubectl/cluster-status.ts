@@ -30,6 +30,7 @@ const standbyProgress = z.object({
   isDestinationSilent: z.boolean(),
   steppedDownFor: z.string(),
   problem: z.string(),
+  token: z.string().default(''),
 });
 
 /** An item of `binnacle doctor -w json`. */

@@ -16,6 +16,7 @@ const member = (name: string, changes: Partial<StandbyProgress>) => ({
     isDestinationSilent: false,
     steppedDownFor: '',
     problem: '',
+    token: '',
     ...changes,
   },
 });
@@ -27,6 +28,15 @@ test('a standby shows its highest lag, and each member that is not current', () 
   expect(linesOf(member('db-0', {}), member('db-1', { lagMs: 2_500 }), silent)).toEqual([
     [expect.stringMatching(/^role +standby: following east\/db, revision 7, lag 2.5 s/)],
     [expect.stringMatching(/db-2: .*lag unknown.*does not respond/), 'red'],
+  ]);
+});
+
+test('the token is shown once a majority of the members can take over', () => {
+  const current = (name: string) => member(name, { token: 'west/db@1' });
+  const down = [{ name: 'db-1' }, { name: 'db-2' }];
+  expect(linesOf(current('db-0'), ...down).join()).not.toContain('stepDownFor');
+  expect(linesOf(current('db-0'), current('db-1'), down[1]!).at(-1)).toEqual([
+    expect.stringMatching(/^ +stepDownFor: west\/db@1$/),
   ]);
 });
 

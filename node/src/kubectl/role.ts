@@ -1,5 +1,7 @@
 // Whether a cluster on Kubernetes is a standby, and how `status` shows that.
 import {
+  agreedToken,
+  isDrill,
   promotionSummary,
   standbySummary,
   type StandbyProgress,
@@ -34,6 +36,7 @@ export function roleLines({ role, steppedDown, members }: Roles): Line[] {
   if (role?.role === 'standby') return standbyLines(members);
   const lines: Line[] = [];
   if (steppedDown !== undefined) lines.push([`role        ${steppedDown}`, 'yellow']);
+  else if (isDrill(role)) lines.push(['role        detached for a drill', 'yellow']);
   else if (role?.promotion !== undefined) lines.push(['role        primary']);
   if (role?.promotion !== undefined)
     lines.push([`promoted    ${promotionSummary(role.promotion)}`]);
@@ -44,11 +47,20 @@ export function roleLines({ role, steppedDown, members }: Roles): Line[] {
 function standbyLines(members: Roles['members']): Line[] {
   const all = members.flatMap(({ name, standby }) => (standby ? [{ name, ...standby }] : []));
   if (all.length === 0) return [['role        standby: no member reported its lag', 'red']];
+  const token = tokenOf(members);
   const [slowest] = all.filter((one) => !needsAttention(one)).sort((a, b) => b.lagMs - a.lagMs);
   return [
     [`role        standby${slowest ? `: ${standbySummary(slowest)}` : ''}`],
     ...all
       .filter(needsAttention)
       .map((one): Line => [`            ${one.name}: ${standbySummary(one)}`, 'red']),
+    ...(token === '' ? [] : [[`            stepDownFor: ${token}`] satisfies Line]),
   ];
 }
+
+/** The value for the primary's standby.stepDownFor; '' unless the standby can take over. */
+export const tokenOf = (members: Roles['members']): string =>
+  agreedToken(
+    members.map(({ standby }) => standby?.token),
+    members.length,
+  );

@@ -1,8 +1,14 @@
 // The cluster state ConfigMap (<name>-cluster). It records, outside the volumes, which cluster the
 // StatefulSet holds, so that an empty disk never bootstraps a second one. Creation is atomic, so
 // only one pod can bootstrap.
-import { randomBytes } from 'node:crypto';
-import { formatId, parseId, type ClusterId, type StandbyState } from '../base/index.ts';
+import { hash, randomBytes } from 'node:crypto';
+import {
+  formatId,
+  parseId,
+  type ClusterId,
+  type Installation,
+  type StandbyState,
+} from '../base/index.ts';
 import type { KubernetesApi, ObjectName } from './api.ts';
 import { isBackupHold, type BackupHold } from './bootstrap-deployment.ts';
 import { isKubernetesError } from './errors.ts';
@@ -71,6 +77,10 @@ const KEY = 'record';
 const MAX_ABANDONED = 100;
 
 export class RecordStore {
+  /**
+   * As of the last read. The ID derives from the ConfigMap's UID, which no copy of the ConfigMap has.
+   */
+  installation: Installation | undefined;
   private readonly api: KubernetesApi;
   private readonly name: ObjectName;
   private readonly set: ObjectName;
@@ -95,7 +105,11 @@ export class RecordStore {
    */
   async read(): Promise<ClusterRecord | undefined> {
     const found = await this.api.find(CONFIG_MAPS, this.name);
-    return found === undefined ? undefined : parseRecord(found, this.title);
+    if (found === undefined) return undefined;
+    const record = parseRecord(found, this.title);
+    const id = hash('sha256', found.metadata.uid ?? '').slice(0, 16);
+    this.installation = { id, epoch: record.standby?.epoch ?? 0 };
+    return record;
   }
 
   /**

@@ -194,11 +194,19 @@ export const BACKUP_EVENTS = {
     'No volume has data, so the members requested the restore of `bootstrap.from`.',
   ),
   BecameStandby: normal(
-    'The cluster set its data aside, because the cluster in `standby.from` has replaced it. It now follows that cluster.',
+    'The cluster set its data aside, because the cluster in `standby.from` has replaced it, or because a drill has ended. It now follows that cluster.',
   ),
   Promoted: normal(
     'The standby was promoted. The message says up to when its data is complete.',
     'Remove `standby.promote` from the configuration.',
+  ),
+  PromotionRefused: warning(
+    'A forced promotion was refused, because it would discard the writes of the cluster that has taken over.',
+    'Follow that cluster, or name it in `standby.discardSuccessor` as the message shows.',
+  ),
+  RoleUnknown: warning(
+    'A starting member cannot read the destination of `standby.from`, so it does not know whether that cluster has replaced its own. It serves no clients.',
+    'Restore access to that destination. If the other cluster was not promoted, set `standby.promote: forced`.',
   ),
   Bootstrapped: normal(
     'The restore of `bootstrap.from` completed.',

@@ -16,6 +16,7 @@ export class Paths {
   readonly lockFile: string;
   /** The cluster state, written before each change. */
   readonly stateFile: string;
+  readonly installationFile: string;
   /** How far the cluster has come, and its users. */
   readonly progressFile: string;
   /** The running processes. Removed once all have stopped. */
@@ -40,6 +41,7 @@ export class Paths {
     this.root = join(directory, '.binnacle');
     this.lockFile = join(this.root, 'lock');
     this.stateFile = join(this.root, 'state.json');
+    this.installationFile = join(this.root, 'installation');
     this.progressFile = join(this.root, 'progress.json');
     this.runFile = join(this.root, 'run.json');
     this.auditPolicy = join(this.root, 'audit-policy.yaml');

@@ -9,6 +9,7 @@ import { CLUSTER_TEMPLATE } from '../cluster-config/file.ts';
 import { bootstrapCluster, needsBootstrap, requireNoBackups } from './restore-before-start.ts';
 import { CONFIG_NAME, checkFlags, conflictsWithState, parseLocalConfig } from './config-watch.ts';
 import { PUBLIC_MODE, readConfigIfThere, writeAtomically } from './files.ts';
+import { ensureInstallation } from './installation.ts';
 import type { Notices } from './notices.ts';
 import type { Paths } from './paths.ts';
 import { ensureCertificates } from './pki.ts';
@@ -30,6 +31,7 @@ export interface Prepared {
   /** The contents of cluster.yaml. */
   readonly configText: string;
   readonly state: ClusterState;
+  readonly installationId: string;
   /** Excludes other supervisors until it is released or this process exits. */
   readonly lock: { release(): Promise<void> };
 }
@@ -63,9 +65,10 @@ export async function prepare(paths: Paths, notices: Notices): Promise<Prepared>
     for (const directory of [paths.members, paths.logs])
       fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
     await issueCertificates(paths, notices, config, state, found !== undefined);
+    const installationId = ensureInstallation(paths, found === undefined);
     if (isRestored) await bootstrapCluster(paths, config, state, notices);
     else if (found === undefined) writeState(paths, state);
-    return { config, configText, state, lock };
+    return { config, configText, state, installationId, lock };
   } catch (error) {
     await lock.release();
     throw error;

@@ -65,7 +65,7 @@ export async function bootstrapCluster(
   const { stepDownFor } = config.standby;
   if (stepDownFor !== '')
     throw new Problem(
-      `Not restoring bootstrap.from, because ${stepDownFor} may have taken over, and both clusters would serve. To follow it, replace bootstrap.from with standby.from. Otherwise, remove standby.stepDownFor.`,
+      `Not restoring bootstrap.from, because ${stepDownFor.split('@')[0]} may have taken over, and both clusters would serve. To follow it, replace bootstrap.from with standby.from. Otherwise, remove standby.stepDownFor.`,
     );
   const staging = join(paths.root, 'bootstrap');
   fs.rmSync(staging, { recursive: true, force: true });

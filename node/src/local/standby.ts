@@ -3,26 +3,26 @@
 import { readdirSync } from 'node:fs';
 import {
   NEW_PRIMARY,
-  formatId,
   messageOf,
   pause,
   type Logger,
+  type PromotionMark,
   type StandbyState,
 } from '../base/index.ts';
-import { parsePromotion } from '../backup/archive/promotions.ts';
+import { Promotions } from '../backup/archive/promotions.ts';
+import { openDestination } from '../backup/destinations/open-destination.ts';
 import { hasStandby, quotaBytes, type ClusterConfig } from '../cluster-config/index.ts';
 import { realWorld } from '../platform/index.ts';
 import { openSource } from '../recovery/standby/open-source.ts';
-import { PrimaryWatch, type Primary } from '../recovery/standby/primary-watch.ts';
-import type { Site } from '../recovery/standby/site.ts';
+import { PrimaryWatch } from '../recovery/standby/primary-watch.ts';
+import type { ClusterSite } from '../recovery/standby/site.ts';
 import { StandbyMember } from '../recovery/standby/standby-member.ts';
 import { buildConfig, collectFlags } from '../server-flags/index.ts';
 import { StandbyPort, openCertificates } from '../server/index.ts';
-import { standbyLocation } from './backup-location.ts';
+import { ownLocation, standbyLocation } from './backup-location.ts';
 import { memberFlags, peerUrl } from './member-flags.ts';
 import type { Notices } from './notices.ts';
-import type { MemberView, Observer } from './observer.ts';
-import type { Paths } from './paths.ts';
+import { localPrimary, type PrimaryHost } from './primary.ts';
 import {
   hasCopy,
   isStandby,
@@ -34,25 +34,19 @@ import {
 
 const RETRY_MS = 1_000;
 
-export interface RoleHost {
-  readonly paths: Paths;
+export interface RoleHost extends PrimaryHost {
   readonly notices: Notices;
-  readonly observer: Observer;
-  readonly state: ClusterState;
   readonly config: ClusterConfig;
-  poll(withRates: boolean): Promise<MemberView[]>;
   issueCertificates(): Promise<void>;
   startMembers(): void;
   stopMembers(): Promise<void>;
 }
 
-type ClusterSite = Omit<Site, 'name' | 'dataDir'>;
-
 export class LocalRole {
   /** Resolves when the members' ports are first open, or there is no standby to open them for. */
   readonly started = Promise.withResolvers<void>();
-  /** Why the role cannot be carried out, or ''. */
-  problem = '';
+  private failure = '';
+  private watch: PrimaryWatch | undefined;
   private readonly host: RoleHost;
   private readonly world = realWorld();
   private round = new AbortController();
@@ -60,6 +54,11 @@ export class LocalRole {
 
   constructor(host: RoleHost) {
     this.host = host;
+  }
+
+  /** Why the role cannot be carried out, or ''. */
+  get problem(): string {
+    return this.failure || (this.watch?.refusal ?? '');
   }
 
   /** Call after cluster.yaml has changed. */
@@ -76,8 +75,8 @@ export class LocalRole {
         await this.runRound(AbortSignal.any([stopped, this.round.signal]));
       } catch (error) {
         const problem = `standby: ${messageOf(error)}`;
-        if (problem !== this.problem) this.host.notices.error(problem);
-        this.problem = problem;
+        if (problem !== this.failure) this.host.notices.error(problem);
+        this.failure = problem;
         this.round.abort();
         this.started.resolve();
         await pause(this.world.clock, RETRY_MS);
@@ -99,14 +98,31 @@ export class LocalRole {
     try {
       if (isStandby(state) || this.names().some((name) => hasCopy(paths, name)))
         await this.follow(site, ended);
-      if (ended.aborted) return;
-      this.problem = '';
-      this.host.startMembers();
-      this.started.resolve();
-      await new PrimaryWatch(site, this.primary()).run(ended);
+      if (!ended.aborted) await this.serve(site, ended);
     } finally {
       source?.destination.close();
     }
+  }
+
+  private async serve(site: ClusterSite, ended: AbortSignal): Promise<void> {
+    const { host } = this;
+    const demoted = new AbortController();
+    const over = AbortSignal.any([ended, demoted.signal]);
+    const watch = (this.watch = new PrimaryWatch(site, localPrimary(host, over)));
+    const watching = watch.run(ended).then(() => demoted.abort());
+    await watch.untilCleared(over, (reason) => {
+      const failure = `the members are not started, because ${reason}`;
+      if (failure !== this.failure) host.notices.warn(failure);
+      this.failure = failure;
+      this.started.resolve();
+    });
+    this.failure = '';
+    if (!over.aborted) {
+      host.startMembers();
+      this.started.resolve();
+    }
+    await watching;
+    this.watch = undefined;
   }
 
   /** The members, and those whose copy a promotion has left behind. */
@@ -159,7 +175,7 @@ export class LocalRole {
         );
         await port.listen();
       }
-      this.problem = '';
+      this.failure = '';
       if (isStandby(state)) this.started.resolve();
       await Promise.all([...members.values()].map((member) => member.run(ended)));
     } finally {
@@ -179,25 +195,29 @@ export class LocalRole {
     writeState(paths, state);
   }
 
-  private siteOf(source: Site['source']): ClusterSite {
+  private siteOf(source: ClusterSite['source']): ClusterSite {
     const { host } = this;
     const { state, notices } = host;
     return {
       world: this.world,
       logger: this.loggerOf('standby'),
       cluster: state.name,
+      installationId: () => host.installationId,
       source,
       quotaBytes: () => quotaBytes(host.config.storage.quota),
       settings: () =>
         Promise.resolve({
           promote: host.config.standby.promote,
+          discardSuccessor: host.config.standby.discardSuccessor,
           members: Object.fromEntries(state.members.map((one) => [one.name, peerUrl(state, one)])),
         }),
       read: () => Promise.resolve(state.standby ?? NEW_PRIMARY),
       update: (change) =>
         Promise.resolve().then(() => this.record(change(state.standby ?? NEW_PRIMARY))),
+      ownPromotions: () => this.ownPromotions(),
       beforeInstall: () => Promise.resolve(),
-      announce: (_reason, message) => notices.done(message),
+      announce: (reason, message) =>
+        reason === 'PromotionRefused' ? notices.warn(message) : notices.done(message),
     };
   }
 
@@ -221,37 +241,17 @@ export class LocalRole {
     return standby;
   }
 
-  private primary(): Primary {
-    const { host } = this;
-    const contact = async () => {
-      const views = (await host.poll(false)).filter(({ status }) => status !== undefined);
-      const view = views.find(({ role }) => role === 'leader') ?? views[0];
-      return (
-        view && {
-          archive: host.observer.client(host.state, view.name).archive,
-          isLeader: view.role === 'leader',
-        }
-      );
-    };
-    return {
-      async facts() {
-        const member = await contact();
-        if (member === undefined) return undefined;
-        const { header, formerMembers, promotion, steppedDownFor } = await member.archive.origin(
-          {},
-        );
-        return {
-          clusterId: formatId(header?.clusterId ?? 0n),
-          formerMembers,
-          promotion: promotion === '' ? undefined : parsePromotion(promotion),
-          hasSteppedDown: steppedDownFor !== '',
-          isLeader: member.isLeader,
-        };
-      },
-      stepDown: async (successor) =>
-        (await contact())?.archive.stepDown({ successor, isSuperseded: true }, {}),
-      isArchived: async () => !(await (await contact())?.archive.status())?.lagMs,
-    };
+  private async ownPromotions(): Promise<PromotionMark[]> {
+    const { paths, config } = this.host;
+    if (!config.backup.continuous) return [];
+    const destination = await openDestination(ownLocation(paths, config).url);
+    try {
+      // It also lets a primary that names this standby in standby.from read the directory.
+      await destination.prepare();
+      return await new Promotions().list(destination);
+    } finally {
+      destination.close();
+    }
   }
 
   /** Shows the warnings, which are rare. */

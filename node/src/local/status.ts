@@ -1,6 +1,6 @@
 // `npm run status`: prints the status as a table or as JSON.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatId, printable, promotionSummary } from '../base/index.ts';
+import { agreedToken, formatId, isDrill, printable, promotionSummary } from '../base/index.ts';
 import { commandLineFor } from '../platform/index.ts';
 import { readClientState } from '../kubernetes/client-state.ts';
 import { clientStatuses } from '../status/clients.ts';
@@ -39,10 +39,14 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
   const waiting = pids.size > 0 ? await observer.lostStates(state) : [];
   const roles = supervisor === undefined ? [] : await observer.roleStates(state);
   const promotion = follows ? undefined : state.standby?.promotion;
+  const token = agreedToken(
+    roles.map((one) => one.token),
+    state.members.length,
+  );
   observer.forget();
   const startedAt = supervisor === undefined ? undefined : run?.startedAt;
   const archive =
-    supervisor !== undefined && !follows && isArchiving(paths)
+    supervisor !== undefined && !follows && !isDrill(state.standby) && isArchiving(paths)
       ? await localArchiveState()
       : undefined;
   const clients =
@@ -56,6 +60,7 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
       ...(clients.length > 0 && { clients }),
       ...(waiting.length > 0 && { waiting }),
       ...(roles.length > 0 && { standby: roles }),
+      ...(token !== '' && { stepDownFor: token }),
       ...(promotion && { promotion: promotionSummary(promotion) }),
     };
     process.stdout.write(`${JSON.stringify(status, undefined, 2)}\n`);
@@ -68,6 +73,7 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
       process.stdout.write(
         `${name}: ${code === 'stepped-down' ? 'stepped down' : 'standby'}: ${printable(summary)}\n`,
       );
+    if (token !== '') process.stdout.write(`stepDownFor: ${printable(token)}\n`);
     if (promotion) process.stdout.write(`promoted: ${printable(promotionSummary(promotion))}\n`);
     if (configuration !== undefined) {
       const lines = [configuration.state, ...configuration.details, ...configuration.notes];

@@ -34,7 +34,8 @@ beforeEach(async () => {
   heard = [];
   const notices = new Notices();
   notices.add({ notice: (level, text) => heard.push(`${level}: ${text}`) });
-  const prepared = { config, configText: '', state, lock: { release: () => Promise.resolve() } };
+  const lock = { release: () => Promise.resolve() };
+  const prepared = { config, configText: '', state, installationId: 'a'.repeat(16), lock };
   supervisor = new Supervisor({ paths, prepared, notices, detached: false });
   supervisor.runsMembers = true;
 });

@@ -1,7 +1,7 @@
 // Keeps the members running and reconciles the cluster with cluster.yaml.
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitAtMost } from '../base/index.ts';
+import { waitAtMost, type NamedInstallation } from '../base/index.ts';
 import { realClock } from '../platform/index.ts';
 import { hasStandby, type ClusterConfig } from '../cluster-config/index.ts';
 import { Archiver } from './archiver.ts';
@@ -10,7 +10,7 @@ import { awaitMembers } from './await-members.ts';
 import { LocalClients } from './clients.ts';
 import { ConfigWatch } from './config-watch.ts';
 import { Maintenance } from './maintenance.ts';
-import { memberFlags } from './member-flags.ts';
+import { memberFlags, roleFlags } from './member-flags.ts';
 import { MemberProcess } from './member-process.ts';
 import { MemberSettings } from './member-settings.ts';
 import type { Notices } from './notices.ts';
@@ -42,12 +42,14 @@ export class Supervisor implements ScalingHost {
   readonly notices: Notices;
   readonly observer: Observer;
   readonly state: ClusterState;
+  readonly installationId: string;
   readonly startedAt = new Date();
   config: ClusterConfig;
   /** False once .binnacle was deleted. A new one may belong to another supervisor. */
   hasDirectory = true;
   /** False while the members' processes must not run, as on a standby. */
   runsMembers = false;
+  replacedBy: NamedInstallation | undefined;
   private readonly lock: Prepared['lock'];
   private readonly watch: ConfigWatch;
   private readonly archiver: Archiver;
@@ -70,6 +72,7 @@ export class Supervisor implements ScalingHost {
     this.detached = detached;
     this.config = prepared.config;
     this.state = prepared.state;
+    this.installationId = prepared.installationId;
     this.lock = prepared.lock;
     this.observer = new Observer(paths);
     this.progress = new ProgressRecorder(paths);
@@ -160,6 +163,7 @@ export class Supervisor implements ScalingHost {
 
   async stopMembers(): Promise<void> {
     this.runsMembers = false;
+    this.replacedBy = undefined;
     await this.archiver.pause();
     await Promise.all([...this.processes.values()].map((process) => process.stop()));
     if (!this.isStopping) this.processes.clear();
@@ -220,7 +224,10 @@ export class Supervisor implements ScalingHost {
         name: member.name,
         flags: () => {
           this.settings.noteStart(member.name);
-          return memberFlags(paths, this.settings.wanted, this.state, member);
+          return [
+            ...memberFlags(paths, this.settings.wanted, this.state, member),
+            ...roleFlags(this),
+          ];
         },
         logFile: paths.logFile(member.name),
         notices,

@@ -83,7 +83,7 @@ function keeper(clusterId = CLUSTER, generation = 1): ClusterStateSync {
       clientUrls: [],
     });
   return new ClusterStateSync({
-    member: { membership, world: { ...realWorld(), clock } },
+    member: { membership, installation: undefined, world: { ...realWorld(), clock } },
     client: {
       survey: async (replicas) =>
         others.slice(0, replicas - 1).map((state, i) => ({ name: `b-${i + 1}`, state })),

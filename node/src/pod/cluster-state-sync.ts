@@ -27,7 +27,7 @@ import {
 const REQUEST_TIMEOUT_MS = 120_000;
 
 export interface ClusterStateSyncDeps {
-  readonly member: Pick<Member, 'membership' | 'world'>;
+  readonly member: Pick<Member, 'membership' | 'world' | 'installation'>;
   readonly pods: Pick<Pods, 'nameOf' | 'ordinal' | 'ordinalOf'>;
   readonly client: Pick<PeerClient, 'survey'>;
   readonly records: RecordStore;
@@ -89,6 +89,9 @@ export class ClusterStateSync {
     const { clusterId } = this.data;
     const record = await records.read();
     this.known = record ?? this.known;
+    // A ConfigMap that was recreated is that of a new installation.
+    if (record !== undefined && isSameData(record, this.data))
+      this.deps.member.installation = records.installation;
     if (record === undefined) {
       await this.write();
     } else if (isAbandoned(record, this.data)) {

@@ -3,9 +3,12 @@
 import { join } from 'node:path';
 import {
   formatId,
+  installationText,
   parseId,
+  parseInstallation,
   type ClusterId,
   type Disk,
+  type Installation,
   type Logger,
   type MemberId,
   type World,
@@ -56,7 +59,7 @@ export type Data = Extract<DiskState, { kind: 'data' }>;
 
 /**
  * The volume contains the data directory, renamed old data, and the marker files `generation`,
- * `left`, `recorded` and `owner`.
+ * `left`, `recorded`, `owner` and `installation`.
  */
 export class Volume {
   private readonly config: ServerConfig;
@@ -66,6 +69,7 @@ export class Volume {
   private readonly leftPath: string;
   private readonly recordedPath: string;
   private readonly ownerPath: string;
+  private readonly installationPath: string;
 
   constructor(config: ServerConfig, world: World, logger: Logger) {
     this.config = config;
@@ -76,6 +80,7 @@ export class Volume {
     this.leftPath = join(directory, 'left');
     this.recordedPath = join(directory, 'recorded');
     this.ownerPath = join(directory, 'owner');
+    this.installationPath = join(directory, 'installation');
   }
 
   /**
@@ -174,6 +179,17 @@ export class Volume {
   async owner(clusterId: ClusterId): Promise<string | undefined> {
     const [id, owner] = ((await readIfExists(this.disk, this.ownerPath)) ?? '').trim().split(' ');
     return id === formatId(clusterId) ? owner : undefined;
+  }
+
+  /** For a start during which the cluster state ConfigMap is unreadable. */
+  async installation(): Promise<Installation | undefined> {
+    return parseInstallation((await readIfExists(this.disk, this.installationPath)) ?? '');
+  }
+
+  async markInstallation(installation: Installation): Promise<void> {
+    const text = installationText(installation);
+    if (text !== (await readIfExists(this.disk, this.installationPath)))
+      await writeAtomically(this.disk, this.installationPath, text);
   }
 
   /** Whether `markRecorded` was called for this data. */

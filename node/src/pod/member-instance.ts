@@ -16,7 +16,7 @@ import { memberEndpoints } from './member-routes.ts';
 import { ProgressRecorder } from './progress-recorder.ts';
 import { becomeVoter } from './promotion.ts';
 import { MembershipSync } from './membership-sync.ts';
-import { type DataMark, isAbandoned, isUnrecorded } from '../kubernetes/index.ts';
+import { type DataMark, isAbandoned, isSameData, isUnrecorded } from '../kubernetes/index.ts';
 
 const RETRY_MS = 1_000;
 /** Clients keep arriving until the Service's endpoints reflect the readiness change. */
@@ -66,12 +66,13 @@ export class MemberInstance {
 
   /** @throws Error if the member cannot start */
   static async start(deps: MemberInstanceDeps, entry: StartPlan): Promise<MemberInstance> {
-    const { volume, certificates, logger, onFatal, onRestart } = deps;
+    const { volume, records, certificates, logger, onFatal, onRestart } = deps;
     const generation = await volume.generation();
+    const installation = records.installation ?? (await volume.installation());
     const stopping = new AbortController();
     let removed = false;
     const running = await startMember(
-      entry.config,
+      { ...entry.config, installation },
       logger,
       {
         onFatal,
@@ -88,8 +89,8 @@ export class MemberInstance {
         knownPeers: entry.neighbours,
         report: (code, reason) => void deps.reporter.recordEvent(code, reason),
         peerEndpoints: (member) => memberEndpoints(member, generation),
-        beforeServing: async ({ membership: { clusterId } }) => {
-          const recorded = untilRecorded(deps, { clusterId, generation }, stopping.signal);
+        beforeServing: async (member) => {
+          const recorded = untilRecorded(deps, member, generation, stopping.signal);
           // Only new data waits. Other starts must not depend on the API server.
           if (entry.isUnrecorded) await recorded;
           await deps.beforeServing();
@@ -188,9 +189,11 @@ export class MemberInstance {
  */
 async function untilRecorded(
   deps: MemberInstanceDeps,
-  data: DataMark,
+  member: Member,
+  generation: number,
   stopping: AbortSignal,
 ): Promise<void> {
+  const data = { clusterId: member.membership.clusterId, generation };
   const { records, volume, logger, world, onRestart } = deps;
   const bootstrap = new BootstrapWaker(deps);
   while (!stopping.aborted) {
@@ -204,6 +207,10 @@ async function untilRecorded(
       } else if (record?.placeholderGeneration !== data.generation) {
         // If the ConfigMap is missing, the leader recreates it on its next reconciliation.
         await volume.markRecorded(data);
+        const { installation } = records;
+        if (record === undefined || installation === undefined || !isSameData(record, data)) return;
+        member.installation = installation;
+        await volume.markInstallation(installation);
         return;
       } else await bootstrap.wake();
     } catch (error) {

@@ -51,6 +51,7 @@ beforeEach(async () => {
   membershipSync = new MembershipSync({
     member: {
       membership,
+      installation: undefined,
       world: { ...realWorld(), clock },
       localId: 1n,
       leader: 1n,

@@ -33,6 +33,7 @@ type SyncedMember = Pick<
   Member,
   | 'membership'
   | 'world'
+  | 'installation'
   | 'localId'
   | 'leader'
   | 'isLeader'

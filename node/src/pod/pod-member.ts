@@ -210,7 +210,7 @@ export class PodMember {
     const isEmpty = discovery?.disk?.kind !== 'data';
     return {
       startProblem: instance === undefined ? this.problem() : undefined,
-      readyProblem: instance?.readyProblem,
+      readyProblem: instance && (this.standby?.startProblem ?? instance.readyProblem),
       undecided: discovery?.disk === undefined ? undefined : isEmpty ? 'empty' : 'holding',
       older: discovery?.older,
       survey: () => discovery?.survey(),
@@ -225,7 +225,10 @@ export class PodMember {
 
   private async report(): Promise<PodReport> {
     const { instance } = this;
-    const problem = instance === undefined ? this.problem() : instance.readyProblem;
+    const problem =
+      instance === undefined
+        ? this.problem()
+        : (this.standby?.startProblem ?? instance.readyProblem);
     if (instance !== undefined && problem === undefined)
       return {
         blankClaim: null,

@@ -1,6 +1,6 @@
 // A pod's part in the standby settings. The code that reads archives is large, so it is passed in,
 // and is loaded only by the pods that need it (recovery/standby/in-pod.ts).
-import { waitAtMost, type StandbyProgress } from '../base/index.ts';
+import type { StandbyProgress } from '../base/index.ts';
 import { STANDBY_FROM, type PodReport } from '../kubernetes/index.ts';
 import { callUrl } from '../peer/index.ts';
 import { PROBE_ROUTES } from '../wire/probe-routes.ts';
@@ -19,9 +19,6 @@ import type { Environment } from './pods.ts';
 import type { ProbeState } from './probe-port.ts';
 import { registerReconcilerMetrics, statusCache } from './reconciler-metrics.ts';
 
-/** A start waits this long for the source's destination. */
-const FIRST_CHECK_MS = 3_000;
-
 export interface StandbyDeps extends Omit<DiscoveryDeps, 'config' | 'hasSource'> {
   readonly environment: Environment;
   readonly configNow: () => ServerConfig;
@@ -31,8 +28,11 @@ export interface StandbyRoles {
   /** Runs the member as a standby. */
   follower(): { readonly progress: StandbyProgress; run(stopped: AbortSignal): Promise<void> };
   /** `run` resolves with true when the cluster is no longer a primary. */
-  watcher(instance: MemberInstance): {
-    checkSource(): Promise<void>;
+  watcher(
+    instance: MemberInstance,
+    isServing: () => Promise<boolean>,
+  ): {
+    untilCleared(stopped: AbortSignal, onWaiting: (reason: string) => void): Promise<void>;
     run(stopped: AbortSignal): Promise<boolean>;
   };
 }
@@ -42,6 +42,8 @@ export type LoadStandby = (deps: StandbyDeps) => Promise<StandbyRoles>;
 export class StandbyPod {
   /** Set while the pod follows. */
   probeState: (() => ProbeState) | undefined;
+  /** Why the start check keeps the member from serving, if it does. */
+  startProblem: string | undefined;
   private readonly deps: StandbyDeps;
   private readonly load: LoadStandby;
   private roles: Promise<StandbyRoles> | undefined;
@@ -95,7 +97,7 @@ export class StandbyPod {
 
   /**
    * Watches a running member once its cluster uses any of the standby settings. Call it repeatedly.
-   * Resolves when the source has been checked.
+   * The first call resolves when the member may serve.
    */
   async watch(
     instance: MemberInstance,
@@ -105,9 +107,20 @@ export class StandbyPod {
     if (this.watched === instance || !(this.hasSource || isPromoteSet || hasMoved(instance.member)))
       return;
     this.watched = instance;
-    const watcher = (await this.loaded()).watcher(instance);
-    void watcher.run(instance.stopped).then((isDemoted) => isDemoted && onDemoted());
-    await waitAtMost(this.deps.world.clock, FIRST_CHECK_MS, watcher.checkSource());
+    const { stopped, member } = instance;
+    const { pods, reporter } = this.deps;
+    const isServing = async () => {
+      const ordinals = member.membership.list().flatMap((one) => pods.ordinalOf(one) ?? []);
+      const others = ordinals.filter((ordinal) => ordinal !== pods.ordinal);
+      return (await this.readyAmong(others)).length > 0;
+    };
+    const watcher = (await this.loaded()).watcher(instance, isServing);
+    void watcher.run(stopped).then((isDemoted) => isDemoted && onDemoted());
+    await watcher.untilCleared(stopped, (reason) => {
+      if (reason !== this.startProblem) void reporter.warn('RoleUnknown', reason);
+      this.startProblem = reason;
+    });
+    this.startProblem = undefined;
   }
 
   private loaded(): Promise<StandbyRoles> {
@@ -117,8 +130,14 @@ export class StandbyPod {
   /** For a rollout, the members that have a copy count as voters. */
   private async report(problem: string | undefined, replicas: number): Promise<PodReport> {
     if (problem !== undefined) return { problem, blankClaim: null, cluster: null };
-    const { pods, volume, certificates } = this.deps;
-    const ordinals = Array.from({ length: replicas }, (_, ordinal) => ordinal);
+    const voters = await this.readyAmong(Array.from({ length: replicas }, (_, ordinal) => ordinal));
+    const cluster = { voters, learners: [], impaired: [], databaseBytes: 0 };
+    const hasOldData = await this.deps.volume.hasOldData();
+    return { problem: null, blankClaim: null, cluster, hasOldData };
+  }
+
+  private async readyAmong(ordinals: readonly number[]): Promise<number[]> {
+    const { pods, certificates } = this.deps;
     const responses = await Promise.all(
       ordinals.map((ordinal) =>
         callUrl(
@@ -129,9 +148,7 @@ export class StandbyPod {
         ).catch(() => undefined),
       ),
     );
-    const voters = ordinals.filter((ordinal) => responses[ordinal]?.status === 200);
-    const cluster = { voters, learners: [], impaired: [], databaseBytes: 0 };
-    return { problem: null, blankClaim: null, cluster, hasOldData: await volume.hasOldData() };
+    return ordinals.filter((_, i) => responses[i]?.status === 200);
   }
 }
 

@@ -1,5 +1,6 @@
 // The task for backups. It maintains their volume, and reports what the backup jobs have recorded.
 import { ageText } from '../base/index.ts';
+import { isDrill } from '../base/index.ts';
 import { CONFIG_MAPS, CRON_JOBS, isStandby, type KitFile } from '../kubernetes/index.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
@@ -52,7 +53,7 @@ async function stuckJobs({ api, now }: TaskDeps, kit: KitFile): Promise<string[]
 
 async function isFollowing({ api }: TaskDeps, kit: KitFile): Promise<boolean> {
   const record = await readRecord(api, kit).catch(() => undefined);
-  return record !== undefined && isStandby(record);
+  return record !== undefined && (isStandby(record) || isDrill(record.standby));
 }
 
 function schedulesOf({ name, backup, secondaryBackup }: KitFile): Schedule[] {

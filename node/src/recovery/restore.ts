@@ -10,7 +10,7 @@ import {
   type Owner,
 } from '../backup/index.ts';
 import { newerUnderOtherName } from '../backup/catalog.ts';
-import { identifyCluster, rejectSteppedDown } from '../backup/identify.ts';
+import { identifyCluster, requirePrimary } from '../backup/identify.ts';
 import type { Identity } from '../backup/lineage.ts';
 import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import { restoreOverCluster } from './in-place/over-cluster.ts';
@@ -50,7 +50,7 @@ export async function restore(request: RestoreRequest, operator: Operator): Prom
 /** The later steps report a cluster that is unreachable. */
 async function requireServing(access: ClusterAccess): Promise<void> {
   using client = openClient(access);
-  rejectSteppedDown(
+  requirePrimary(
     await client.archive.origin({ timeoutMs: ORIGIN_TIMEOUT_MS }).catch(() => undefined),
   );
 }

@@ -7,6 +7,7 @@ import { FlagReader, checkUrl } from './flag-reader.ts';
 import { FLAG_SPECS } from './flag-specs.ts';
 import { ConfigError, type FlagValues } from './flag-values.ts';
 import { logRotation } from './log-rotation-config.ts';
+import { roleConfig } from './role-config.ts';
 import { tracingConfig } from './tracing-config.ts';
 
 /** Inferred from the readers below, so that each key is declared once, next to its flag. */
@@ -61,6 +62,7 @@ function member(read: FlagReader) {
     vouchTimeoutMs: read.duration('vouch-timeout'),
     initialCluster: initialCluster(read, name, advertisePeerUrls),
     initialClusterState: read.choice('initial-cluster-state', ['new', 'existing']),
+    ...roleConfig(read),
     forbidBootstrap: read.bool('forbid-bootstrap'),
     keepClusterVersion: read.bool('keep-cluster-version'),
     dropsV2Keys: DROPS_V2_KEYS.includes(read.text('v2-deprecation')),

@@ -207,6 +207,18 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
     ['discovery-password', 'string', '', 'V3 discovery: password for --discovery-user.'],
     ['discovery-fallback', 'string', 'exit', "Only 'exit' is supported.", 'inert'],
     [
+      'installation',
+      'string',
+      '',
+      'ID.EPOCH, by which standbys tell this cluster from its copies. Pods and local clusters set it automatically.',
+    ],
+    [
+      'replaced-by',
+      'string',
+      '',
+      'NAME or NAME@ID of a promoted standby. The cluster steps down before this member serves. Local clusters set it automatically.',
+    ],
+    [
       'forbid-bootstrap',
       'bool',
       'false',

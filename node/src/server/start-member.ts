@@ -4,6 +4,7 @@ import { healthService, HealthStatus } from '../api/index.ts';
 import type { HttpHandler } from '../rpc/index.ts';
 import { realWorld, notifyServiceManager } from '../platform/index.ts';
 import { archiveService } from './archive/service.ts';
+import { stepDownAsSuperseded } from './archive/step-down.ts';
 import { Usage } from '../policy/index.ts';
 import { prepareProfiles } from '../diagnostics/index.ts';
 import { defragmentAtStart } from './background/defragment-at-start.ts';
@@ -137,6 +138,8 @@ async function run(args: StartArgs): Promise<RunningMember> {
   publish(member, clientUrls, () => stopping !== undefined)
     .then(async () => {
       startup.phase = 'admission';
+      if (config.replacedBy && stopping === undefined)
+        await stepDownAsSuperseded(member, config.replacedBy);
       if (!((await extras.beforeServing?.(member)) ?? true)) return;
       await startup.port.close();
       if (stopping !== undefined) return;

@@ -73,7 +73,7 @@ const REPORTED: Readonly<Record<ReportedCode, State>> = {
     'wait if it is receiving a snapshot. Otherwise check its links for an MTU mismatch; see docs/alerts/member-not-advancing.md',
   ),
   'not-admitted': warning(
-    'is not serving yet: its data is new, and waits for a restore or for the cluster state ConfigMap',
+    'is not serving yet: it waits for a restore, for the cluster state ConfigMap, or to read the destination of standby.from',
     'check `kubectl get events`, and that the pod can reach the Kubernetes API server',
   ),
   'writes-suspended': warning(
@@ -90,7 +90,7 @@ const REPORTED: Readonly<Record<ReportedCode, State>> = {
   ),
   'stepped-down': note(
     'has stepped down, so it serves no clients',
-    'use its successor, and follow that with standby.from. Only standby.promote: forced makes this cluster serve again',
+    'use its successor, and follow that with standby.from. If the successor is not promoted, see docs/tasks/standby.md',
   ),
   diverged: critical(
     "has stopped because its data contradicts the cluster's history, and may hold the only copy of some writes",

@@ -104,6 +104,7 @@ function standbyOf(value: unknown): StandbyProgress {
     isDestinationSilent: fields['isDestinationSilent'] === true,
     steppedDownFor: textOf(fields['steppedDownFor']),
     problem: textOf(fields['problem']),
+    token: textOf(fields['token']),
   };
 }
 

@@ -27,7 +27,7 @@ async function promote(kind: 'planned' | 'forced', bytes: number): Promise<strin
   );
   if (kind === 'forced') await east.binnacle('stop');
   else {
-    east.write({ standby: { stepDownFor: west.name } });
+    east.write({ standby: { stepDownFor: await west.token() } });
     for (const endpoint of west.endpoints)
       await eventually(
         'the step-down',

@@ -59,7 +59,7 @@ test(
 
     expect(await untilDoctorReports(west, 'standby')).toBe(true);
 
-    await east.edit({ standby: { stepDownFor: 'west' } });
+    await east.edit({ standby: { stepDownFor: await west.token() } });
     await untilStatus(west, /the source has stepped down for west/);
     east.write({ standby: {} });
     for (const site of [east, west]) crash(site);

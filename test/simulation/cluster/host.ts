@@ -66,6 +66,7 @@ export class Host {
   /** It may serve a wrong value; see faults/silent-rot.ts. */
   isRotten = false;
   beforeOpening: ProcessParts['beforeOpening'];
+  beforeServing: ProcessParts['beforeServing'];
   onOpened: ProcessParts['onOpened'] | undefined;
   onQuarantined: (() => void) | undefined;
   onLogged: ((message: string) => void) | undefined;
@@ -117,6 +118,7 @@ export class Host {
       isRotten: () => this.isRotten,
       isDamaged: () => this.isDamaged,
       beforeOpening: this.beforeOpening,
+      beforeServing: this.beforeServing,
       onOpened: (process, member) => {
         this.status = member.replica.status;
         this.onOpened?.(process, member);

@@ -83,6 +83,8 @@ export interface ProcessParts {
   isDamaged(): boolean;
   /** Runs first, as `finishRestore` does in cli/server-command.ts. */
   readonly beforeOpening?: ((world: World) => Promise<unknown>) | undefined;
+  /** As `StartExtras.beforeServing`. */
+  readonly beforeServing?: (() => Promise<void>) | undefined;
   onOpened(process: SimProcess, member: Member): void;
   /** Called once when the process exits, except through `end`. */
   onEnd(how: StopReason, reason: string): void;
@@ -204,6 +206,7 @@ export class SimProcess implements Endpoint {
       () => config.advertiseClientUrls,
       () => clock.hasEnded,
     );
+    if (this.parts.beforeServing !== undefined) await this.parts.beforeServing();
     this.isServing = !clock.hasEnded;
   }
 

@@ -24,13 +24,15 @@ type RestoreParts = Pick<OperatorParts, 'client' | 'cluster' | 'scheduler' | 'sa
 /**
  * Takes a snapshot, discards everything else, and starts a new cluster from it on the same
  * machines.
+ * @param earlier the snapshot to use instead
  */
 export async function restoreCluster(
   parts: RestoreParts,
   hosts: readonly Host[],
   revisionBump: number,
+  earlier?: readonly Uint8Array[],
 ): Promise<void> {
-  const snapshot = await download(parts);
+  const snapshot = earlier ?? (await downloadSnapshot(parts));
   // Writes from here on are lost.
   await parts.scheduler.pause(500);
   for (const host of hosts) {
@@ -66,7 +68,11 @@ interface Restoration {
   readonly revisionBump: number;
 }
 
-async function download({ client, cluster, scheduler }: RestoreParts): Promise<Uint8Array[]> {
+export async function downloadSnapshot({
+  client,
+  cluster,
+  scheduler,
+}: Pick<RestoreParts, 'client' | 'cluster' | 'scheduler'>): Promise<Uint8Array[]> {
   for (let tries = 0; ; tries++) {
     const serving = cluster.hosts.filter(({ process }) => process?.isServing === true);
     const host = serving[tries % Math.max(1, serving.length)];

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   formatId,
+  isDrill,
   latin1FromBytes,
   utf8FromText,
   type Promotion,
@@ -32,6 +33,8 @@ export const keysOf = ({ store }: Pick<Member, 'store'>): History =>
 export class Ledger {
   readonly writes: Write[] = [];
   readonly promotions: Promotion[] = [];
+  /** The sites that have become the primary, in order. */
+  readonly promoted: string[] = [];
   isStopped = false;
   /** No cluster has been restored or promoted by force since the writes began to count. */
   isLossless = true;
@@ -53,6 +56,7 @@ export class Ledger {
       site.onRoleChange = ({ role, promotion }) => {
         if (role === 'standby' || promotion === undefined) return;
         this.promotions.push(promotion);
+        if (promotion.kind !== 'detached') this.promoted.push(site.name);
         this.sources.set(promotion.clusterId, promotion.sourceId || this.lastOf.get(site)!);
       };
     }
@@ -69,7 +73,8 @@ export class Ledger {
       await scheduler.pause(random.between(20, 300));
       const site = random.pick(this.sites);
       const host = random.pick(site.cluster.hosts);
-      if (host.process === undefined) continue;
+      // Operators take a standby out of their clients' endpoints for a drill.
+      if (host.process === undefined || isDrill(site.state)) continue;
       await (random.onceIn(4) ? this.read(site, host.name) : this.write(site, host.name));
     }
   }

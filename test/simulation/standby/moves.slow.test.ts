@@ -1,43 +1,9 @@
 // Moves between sites under faults. ledger.ts checks the invariants throughout, and each test checks
-// how its story ends. STANDBY_SEEDS=FIRST-LAST selects other schedules.
+// how its story ends.
 import { describe, expect, test } from 'vitest';
 import { loadArchive } from '../../../node/src/backup/index.ts';
-import { restoreCluster } from '../faults/restore.ts';
+import { SEEDS, follows, move, nameSuccessor, oldData, restore, tokenOf } from './operator.ts';
 import { Schedule } from './schedule.ts';
-import { UNOBSERVED, type SimSite } from './site.ts';
-
-const [first = 1, last = first] = (
-  process.env['STANDBY_SEEDS'] ?? (process.env['REPETITIONS'] ? '1-100' : '1-4')
-)
-  .split('-')
-  .map(Number);
-const SEEDS = Array.from({ length: last - first + 1 }, (_, i) => first + i);
-
-/** The two settings arrive in either order, and one is rolled back and applied again. */
-async function move(run: Schedule, from: SimSite, to: SimSite) {
-  const { random } = run;
-  from.promote = 'none';
-  const steps = [() => from.stepDownFor(to.name), () => (to.promote = 'planned')];
-  to.stepDownFor(undefined);
-  for (const step of random.shuffled(steps)) {
-    step();
-    await run.wait(random.pick([0, 1_500, 5_000]));
-  }
-  to.promote = 'none';
-  await run.wait(random.pick([0, 500]));
-  to.promote = 'planned';
-  await run.untilServing(to);
-}
-
-const follows = (site: SimSite, source: SimSite, revision = 0) =>
-  site.pods.every(
-    ({ progress }) =>
-      progress?.source === source.name &&
-      /^$|was used before/.test(progress.problem) &&
-      progress.revision >= revision,
-  );
-const oldData = ({ pods }: SimSite) =>
-  pods.filter(({ host }) => host.disk.paths().some((path) => /old-.*\/snap\/db$/.test(path)));
 
 describe.each(SEEDS)('schedule %i', (seed) => {
   test('a planned move and a move back lose nothing', async () => {
@@ -52,33 +18,17 @@ describe.each(SEEDS)('schedule %i', (seed) => {
     await move(run, west, east);
 
     expect(ledger.lostAt(await run.settle(east))).toEqual([]);
-    expect(ledger.promotions.map(({ cluster, revisionBump }) => [cluster, revisionBump])).toEqual([
-      ['west', 0],
-      ['east', 0],
-    ]);
+    expect(ledger.promoted).toEqual(['west', 'east']);
+    expect(ledger.promotions.map(({ revisionBump }) => revisionBump)).toEqual([0, 0]);
     expect(north.state.role).toBe('standby');
   });
 
   test('a primary that was restored meanwhile moves with its restored data', async () => {
     const run = new Schedule(seed);
-    const { east, west, ledger, scheduler } = run;
+    const { east, west, ledger } = run;
     await run.start();
     west.promote = 'planned';
-    ledger.isLossless = false;
-    run.lost.add(east);
-    for (const pod of east.pods) pod.host.disk.forgetCrash();
-    east.cluster.network.mendAll();
-    east.start();
-    let isRestored = false;
-    const eraBegan = () => {
-      east.kill();
-      isRestored = true;
-    };
-    const parts = { ...east, scheduler, observer: UNOBSERVED, say() {}, eraBegan };
-    void restoreCluster(parts, east.cluster.hosts, 1e9);
-    await run.until('east is restored', () => isRestored);
-    east.start();
-    run.lost.clear();
+    await restore(run, east);
     await run.untilServing(east);
     await move(run, east, west);
 
@@ -121,15 +71,15 @@ describe.each(SEEDS)('schedule %i', (seed) => {
       west.promote = promote;
       await run.wait(10_000);
     }
-    expect(ledger.promotions.map(({ cluster }) => cluster)).toEqual(['west', 'east']);
+    expect(ledger.promoted).toEqual(['west', 'east']);
     expect(ledger.lostAt(await run.settle(east), complete)).toEqual([]);
   });
 
-  test('only a forced promotion undoes a step-down, and the standby then follows again', async () => {
+  test('only a forced promotion that names the successor undoes a step-down, and the standby then follows again', async () => {
     const run = new Schedule(seed);
     const { east, west, ledger } = run;
     await run.start();
-    east.stepDownFor('west');
+    east.stepDownFor(await tokenOf(run, west));
     await run.until('west sees the step-down', () =>
       west.pods.some(({ progress }) => progress?.steppedDownFor),
     );
@@ -140,12 +90,12 @@ describe.each(SEEDS)('schedule %i', (seed) => {
     await run.wait(10_000);
     expect(ledger.writes.filter(({ startedMs }) => startedMs > steppedDownMs)).toEqual([]);
 
-    east.promote = 'forced';
+    await nameSuccessor(run, east);
     await run.untilServing(east);
     await run.until('west follows the new timeline', () => follows(west, east, 2e9));
     west.promote = 'planned';
     await run.wait(5_000);
-    expect(ledger.promotions.map(({ cluster }) => cluster)).toEqual(['east']);
+    expect(ledger.promoted).toEqual(['east']);
     expect(ledger.lostAt(await run.settle(east))).toEqual([]);
   });
 });
@@ -177,22 +127,21 @@ test('what a cut-off primary has accepted stays in its own timeline', async () =
 });
 
 test.each([false, true])(
-  'the archiver of the last deployment does not undo a promotion (restarted: %s)',
+  'a token that stays in the settings does not undo a promotion (archiver restarted: %s)',
   async (isRestarted) => {
     const run = new Schedule(1);
     const { east } = run;
     await run.start(false);
-    east.stepDownFor('west');
+    const token = await tokenOf(run, run.west);
+    east.stepDownFor(token);
     await run.wait(5_000);
-    east.promote = 'forced';
+    await nameSuccessor(run, east);
     await run.until(
       'east stops',
       () => east.state.role === 'standby' && east.cluster.processes().length === 0,
     );
-    if (isRestarted) east.stepDownFor('west');
-    // Its pod runs until the new one is ready.
-    await run.wait(20_000);
-    east.stepDownFor(undefined);
+    if (isRestarted) east.stepDownFor(token);
+    await run.wait(90_000);
     await run.untilServing(east);
     expect(run.ledger.promotions).toHaveLength(1);
   },

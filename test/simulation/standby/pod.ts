@@ -1,7 +1,9 @@
 // A member's process with the real standby code around it, as pod/pod-member.ts runs it. Unlike a
 // pod, a member that a promotion leaves out does not join.
 import { pause, type StandbyProgress } from '../../../node/src/base/index.ts';
-import { PrimaryWatch, primaryOf } from '../../../node/src/recovery/standby/primary-watch.ts';
+import { Promotions } from '../../../node/src/backup/archive/promotions.ts';
+import { PrimaryWatch } from '../../../node/src/recovery/standby/primary-watch.ts';
+import { primaryOf } from '../../../node/src/recovery/standby/primary.ts';
 import type { Site } from '../../../node/src/recovery/standby/site.ts';
 import { StandbyMember } from '../../../node/src/recovery/standby/standby-member.ts';
 import { gatedDisk } from '../cluster/gated-disk.ts';
@@ -58,13 +60,25 @@ export class Pod {
         await pause(clock, 500);
         continue;
       }
+      const cleared = Promise.withResolvers<void>();
+      host.beforeServing = () => cleared.promise;
+      host.changedFlags = { installation: `${site.installationId}.${site.state.epoch}` };
       host.start();
       const process = host.process!;
       while (process.member === undefined) await pause(clock, 50);
-      const primary = primaryOf(process.member, () => !process.archiving?.status()?.lagMs);
+      const primary = primaryOf(process.member, {
+        isArchived: () => Promise.resolve(!process.archiving?.status()?.lagMs),
+        isServing: () => Promise.resolve(site.cluster.processes().some((one) => one.isServing)),
+      });
       const update: Site['update'] = (change) =>
         place.update((state) => (generation === site.generation ? change(state) : undefined));
-      await new PrimaryWatch({ ...place, update }, primary).run(signal);
+      const watch = new PrimaryWatch({ ...place, update }, primary);
+      const demoted = new AbortController();
+      void watch
+        .untilCleared(demoted.signal, () => {})
+        .then(() => demoted.signal.aborted || cleared.resolve());
+      await watch.run(signal);
+      demoted.abort();
       void process.stop();
       while (host.process !== undefined) await pause(clock, 50);
     }
@@ -79,12 +93,14 @@ export class Pod {
       dataDir: DATA_DIR,
       // Every copy is near it, so that faults also interrupt defragmentations.
       quotaBytes: () => 1,
-      cluster: site.name,
+      cluster: site.clusterName,
+      installationId: () => site.installationId,
+      ownPromotions: () => new Promotions().list(site.bucket.connect(clock)),
       name: host.name,
       source: from && {
         destination: from.bucketFor(site, clock),
         key: () => Promise.resolve(around.key),
-        owner: { name: from.name },
+        owner: { name: from.clusterName },
         timeline: undefined,
       },
       settings: () => site.request(clock, () => site.settings),
@@ -100,7 +116,10 @@ export class Pod {
           return changed;
         }),
       beforeInstall: ({ generation = 0 }) => Promise.resolve(void (this.generation = generation)),
-      announce: (_reason, message) => around.log(`${site.name}/${host.name}: ${message}`),
+      announce(reason, message) {
+        if (reason === 'PromotionRefused') site.refusal = message;
+        around.log(`${site.name}/${host.name}: ${message}`);
+      },
     };
   }
 }

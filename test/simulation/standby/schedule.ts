@@ -15,6 +15,7 @@ export class Schedule {
   readonly violations: string[] = [];
   readonly scheduler = new Scheduler((error) => this.violations.push(String(error)));
   readonly random: SimRandom;
+  readonly around: Surroundings;
   readonly east: SimSite;
   readonly west: SimSite;
   /** Follows east too, and has `promote: planned` from the start. */
@@ -22,6 +23,8 @@ export class Schedule {
   readonly ledger: Ledger;
   /** No fault restarts anything at these sites. */
   readonly lost = new Set<SimSite>();
+  /** The revision at which the primary was last restored. */
+  lastRevision = 0;
   private readonly lines: string[] = [];
   private isCalm = false;
 
@@ -36,6 +39,7 @@ export class Schedule {
       isImmutable: random.onceIn(3),
       listingDelayMs: random.pick([0, 6_000]),
       mayWriteToSource: random.onceIn(2),
+      hasEqualNames: random.onceIn(3),
       log: (line) => this.log(line),
       violated: (text) => void this.violations.push(`${Math.round(scheduler.nowMs)} ms: ${text}`),
       ...fixed,
@@ -45,6 +49,7 @@ export class Schedule {
     this.north = new SimSite('north', around, this.east);
     this.north.promote = 'planned';
     this.east.from = this.west;
+    this.around = around;
     this.ledger = new Ledger(around, this.sites);
   }
 

@@ -2,6 +2,8 @@
 import {
   NEW_PRIMARY,
   NEW_STANDBY,
+  agreedToken,
+  hexFromBytes,
   type Logger,
   type StandbyState,
 } from '../../../node/src/base/index.ts';
@@ -46,24 +48,31 @@ export interface Surroundings {
   readonly listingDelayMs: number;
   /** Whether a site may write to another's bucket. */
   readonly mayWriteToSource: boolean;
+  /** All clusters have the same name. */
+  readonly hasEqualNames: boolean;
   readonly log: (line: string) => void;
   readonly violated: (text: string) => void;
 }
 
 export class SimSite {
   readonly name: string;
+  readonly clusterName: string;
   readonly around: Surroundings;
   readonly cluster: SimCluster;
   readonly bucket: SimBucket;
   readonly archiver: ArchiverHost;
   readonly client: SimClient;
   readonly pods: readonly Pod[];
+  installationId: string;
   state: StandbyState;
   /** Raised by each change of the role, as in the cluster state ConfigMap. */
   generation = 0;
   from: SimSite | undefined;
   promote: StandbySettings['promote'] = 'none';
+  discardSuccessor = '';
   requestId: string | undefined;
+  /** Why the last forced promotion was refused. */
+  refusal = '';
   /** It reaches no other site's bucket, and no other site reaches its own. */
   isCutOff = false;
   /** One in so many requests for the record fails, before or after it has taken effect. */
@@ -80,10 +89,13 @@ export class SimSite {
     stepDownFor: undefined as string | undefined,
   };
 
-  constructor(name: string, around: Surroundings, from?: SimSite) {
+  /** @param original the site whose name and bucket this one uses, as a careless copy does */
+  constructor(name: string, around: Surroundings, from?: SimSite, original?: SimSite) {
     const { scheduler, key, log, violated } = around;
     const random = around.random.fork(name);
     this.name = name;
+    this.clusterName = original?.clusterName ?? (around.hasEqualNames ? 'store' : name);
+    this.installationId = hexFromBytes(random.bytes(8));
     this.around = around;
     this.random = random;
     this.from = from;
@@ -99,7 +111,9 @@ export class SimSite {
       onEnd: (host, how, reason) => how === 'stop' || violated(`${name}/${host.name}: ${reason}`),
     });
     const machine = new MachineClock(scheduler, 0, 0);
-    this.bucket = new SimBucket(scheduler, random.fork('bucket'), () => machine.wallMs(), nothing);
+    this.bucket =
+      original?.bucket ??
+      new SimBucket(scheduler, random.fork('bucket'), () => machine.wallMs(), nothing);
     if (around.isImmutable) this.bucket.store.lockMs = 24 * HOUR_MS;
     const unexpected = (_host: string, path: string, error: unknown) =>
       violated(`${path}: ${String(error)}`);
@@ -110,7 +124,7 @@ export class SimSite {
       name: 'archiver',
       random: random.fork('archiver'),
       bucket: this.bucket,
-      clusterName: name,
+      clusterName: this.clusterName,
       key,
       settings: this.archive,
       note: (line) => log(`${name}/archiver: ${line}`),
@@ -123,8 +137,25 @@ export class SimSite {
 
   get settings(): StandbySettings {
     const members = this.cluster.hosts.map(({ name }) => [name, peerUrlOf(name)] as const);
-    const { promote, requestId } = this;
-    return { promote, requestId, members: Object.fromEntries(members) };
+    const { promote, discardSuccessor, requestId } = this;
+    return { promote, discardSuccessor, requestId, members: Object.fromEntries(members) };
+  }
+
+  /** As `status` shows it. */
+  get token(): string {
+    return agreedToken(
+      this.pods.map(({ progress }) => progress?.token),
+      this.pods.length,
+    );
+  }
+
+  /** Loses everything but the bucket and the settings, and starts again as a standby. */
+  reinstall(): void {
+    this.kill();
+    for (const { host } of this.pods) host.disk.wipe();
+    this.installationId = hexFromBytes(this.random.bytes(8));
+    this.record(NEW_STANDBY);
+    this.start();
   }
 
   start(): void {
@@ -138,8 +169,8 @@ export class SimSite {
   }
 
   /** The archiver restarts with the new setting. */
-  stepDownFor(successor: string | undefined): void {
-    this.archive.stepDownFor = successor;
+  stepDownFor(token: string | undefined): void {
+    this.archive.stepDownFor = token;
     this.archiver.kill();
     this.archiver.start();
   }

@@ -9,7 +9,7 @@ import {
 } from '../../base/index.ts';
 import { statusOf } from '../../client/errors.ts';
 import { BackupError, isBackupError } from '../errors.ts';
-import { attach } from './attach.ts';
+import { attach, requirePrimary } from './attach.ts';
 import { compareTimelines } from './history.ts';
 import { pointIn, timeText, type ArchiveContext } from './context.ts';
 import type { BaseBackup } from './timeline.ts';
@@ -124,11 +124,14 @@ export class Archiver {
   private async attached(): Promise<TimelineWriter> {
     if (this.writer === undefined || this.writer.isStale) {
       // A standby serves nobody for months, and each attempt would list the destination.
-      if (this.error !== '') await this.context.source.reach();
+      if (this.error !== '') await requirePrimary(this.context);
       const timeline = await attach(this.context, this.abandoned);
       this.writer = new TimelineWriter(this.context, timeline, () => this.wake());
-      const hasWaited = (this.hasAttached || this.error !== '') && timeline.segments.length === 0;
-      this.succession = new Succession(this.context, () => this.wake(), hasWaited);
+      const { stream } = this.writer;
+      this.succession = new Succession(this.context, timeline, (index) => {
+        stream.wantedIndex = Math.max(stream.wantedIndex, index);
+        this.wake();
+      });
       this.hasAttached = true;
       this.reported = '';
     }

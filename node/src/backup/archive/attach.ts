@@ -2,11 +2,12 @@
 // timestamp entry is in the cluster's log. Cluster id, term and index prove nothing: restores and
 // recoveries reuse them.
 import { formatId, hexFromBytes } from '../../base/index.ts';
-import { isBackupError } from '../errors.ts';
+import { BackupError, isBackupError } from '../errors.ts';
 import { ownerText } from '../owner.ts';
 import { loadArchive, type ArchiveCatalog } from './catalog.ts';
 import { pointIn, timeText, type ArchiveContext } from './context.ts';
 import type { Point } from './names.ts';
+import { isInDrill, provenanceOf, type Provenance } from './promotions.ts';
 import { writeRecord } from './record.ts';
 import { isRestored } from '../../client/archive-summary.ts';
 import type { TimelineReason, TimelineRecord } from './base-link.ts';
@@ -27,6 +28,13 @@ export function tailOf({ segments, start }: Timeline): Point {
 
 export function ownTimelines({ timelines }: ArchiveCatalog, { owner }: ArchiveContext): Timeline[] {
   return timelines.filter(({ cluster }) => ownerText(cluster) === ownerText(owner));
+}
+
+/** @throws BackupError Source unless a member responds, and during a drill */
+export async function requirePrimary({ source }: ArchiveContext): Promise<Provenance> {
+  const cluster = provenanceOf(await source.origin());
+  if (isInDrill(cluster)) throw new BackupError('Source', 'a drill is not archived');
+  return cluster;
 }
 
 /**
@@ -64,11 +72,11 @@ export async function attach(context: ArchiveContext, abandoned?: string): Promi
       if (found !== 'diverged') purged ??= timeline;
     }
     // A standby may share the name and the destination of its source, and must not set its policy.
-    await source.reach();
+    const cluster = await requirePrimary(context);
     await context.policy?.admit();
     if (own.length > 0 && (await dropsEncryption(context, own.at(-1)!)))
       note('warning: there is no encryption key, so the new timeline is not encrypted');
-    return begin(context, catalog, discontinuities);
+    return begin(context, catalog, discontinuities, cluster);
   }
 }
 
@@ -105,6 +113,7 @@ async function begin(
   { timelines, brokenTimelines }: ArchiveCatalog,
   /** Why each of the cluster's timelines cannot be continued, newest first. */
   discontinuities: ReadonlyMap<Timeline, Discontinuity>,
+  { installation }: Provenance,
 ): Promise<Timeline> {
   const { destination, source, settings, owner, random, note } = context;
   const used = [...timelines.map(({ id }) => id), ...brokenTimelines].map((id) => parseInt(id));
@@ -118,8 +127,14 @@ async function begin(
   const tried = [...discontinuities.keys()];
   const isOwn = (one: Timeline): boolean =>
     one.cluster.id === clusterId && one.end.revision <= start.revision;
+  const hasOutlasted = (one: Timeline): boolean =>
+    installation !== undefined &&
+    one.installation?.id === installation.id &&
+    one.end.timeMs > tried[0]!.start.timeMs;
   const previous =
-    tried.find((one) => isOwn(one) && discontinuities.get(one) === 'purged') ?? tried[0];
+    tried.find((one) => isOwn(one) && discontinuities.get(one) === 'purged') ??
+    tried.find(hasOutlasted) ??
+    tried[0];
   const reason =
     previous === undefined
       ? 'first'
@@ -128,6 +143,7 @@ async function begin(
     format: 1,
     id,
     cluster: { name: owner.name, namespace: owner.namespace, id: clusterId },
+    installation,
     reason,
     previous: previous?.id ?? null,
     previousEndIndex: previous?.end.index,

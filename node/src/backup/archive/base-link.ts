@@ -1,4 +1,5 @@
 // What the manifest of a base backup stores about its timeline.
+import type { Installation } from '../../base/index.ts';
 import type { Owner } from '../owner.ts';
 import type { Point } from './names.ts';
 
@@ -18,6 +19,8 @@ export interface TimelineRecord {
    */
   readonly id: string;
   readonly cluster: Owner & { readonly id: string };
+  /** That of the cluster when the timeline began. Versions before 0.11 do not record it. */
+  readonly installation?: Installation | undefined;
   readonly reason: TimelineReason;
   /** The cluster's newest timeline before this one. */
   readonly previous: string | null;

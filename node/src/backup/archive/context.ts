@@ -26,7 +26,7 @@ export interface ArchiveSettings {
    * with its own checksums.
    */
   readonly rereads?: boolean;
-  /** The cluster steps down for this standby as soon as its archive is current. */
+  /** A standby's token. The cluster steps down for it as soon as its archive is current. */
   readonly stepDownFor?: string | undefined;
   /** How many small segments are merged into one. */
   readonly mergeCount: number;

@@ -1,7 +1,7 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { PromotionMark } from '../../base/index.ts';
 import { MemoryDestination } from '../testing/memory-destination.ts';
-import { Promotions, announce, supersedingOf, type Lineal } from './promotions.ts';
+import { Promotions, announce, supersedingOf } from './promotions.ts';
 
 const TO_WEST: PromotionMark = {
   id: '0123456789abcdef',
@@ -13,21 +13,40 @@ const TO_WEST: PromotionMark = {
   sourceId: 'a',
   formerMembers: ['a1'],
 };
-const EAST: Lineal = { name: 'east', clusterId: 'a', formerMembers: [], epoch: 0 };
+const EAST = {
+  name: 'east',
+  installation: { id: 'e', epoch: 0 },
+  clusterId: 'a',
+  formerMembers: [],
+  promotion: undefined,
+};
+const RESTORED = { clusterId: 'c', formerMembers: ['a1'] };
+const OTHER = { installation: { id: 'x', epoch: 0 }, clusterId: 'c' };
 
-test.each([
-  ['the source', {}, true],
-  ['a restore of the source', { clusterId: 'c', formerMembers: ['a1'] }, true],
-  ['a new cluster with its name', { clusterId: 'c' }, false],
-  ['a clone with another name', { name: 'test', clusterId: 'c', formerMembers: ['a1'] }, false],
-  ['the source after a move back', { clusterId: 'c', formerMembers: ['a1'], epoch: 2 }, false],
-])('a promotion and %s', (_, differences, isReplaced) => {
-  expect(supersedingOf([TO_WEST], { ...EAST, ...differences }) !== undefined).toBe(isReplaced);
+describe.each([
+  ['0.10', TO_WEST],
+  ['0.11', { ...TO_WEST, installation: 'w', sourceInstallation: 'e' }],
+])('an announcement of %s', (_, announced) => {
+  test.each([
+    ['the source', {}, true],
+    ['the source after a restore', RESTORED, true],
+    ['the source, installed again from its backups', { ...OTHER, ...RESTORED }, true],
+    ['a new cluster with its name', OTHER, false],
+    ['a clone with another name', { ...OTHER, ...RESTORED, name: 'test' }, false],
+    ['the source after a move back', { ...RESTORED, installation: { id: 'e', epoch: 2 } }, false],
+  ])('and %s', (_name, differences, isReplaced) => {
+    expect(supersedingOf([announced], { ...EAST, ...differences }) !== undefined).toBe(isReplaced);
+  });
+
+  test('does not replace its own cluster, even with equal names and data from before it', () => {
+    const promoted = { ...EAST, ...RESTORED, installation: { id: 'w', epoch: 1 } };
+    expect(supersedingOf([{ ...announced, cluster: 'east' }], promoted)).toBeUndefined();
+  });
 });
 
-test('a cluster with the name of its source is not replaced by its own promotion', () => {
-  const promoted = { name: 'east', clusterId: 'b', formerMembers: ['a1'], epoch: 1 };
-  expect(supersedingOf([{ ...TO_WEST, cluster: 'east' }], promoted)).toBeUndefined();
+test('an installation is replaced whatever its name and data have become', () => {
+  const announced = { ...TO_WEST, installation: 'w', sourceInstallation: 'e' };
+  expect(supersedingOf([announced], { ...EAST, name: 'other', clusterId: 'c' })).toBe(announced);
 });
 
 test('only the last promotion applies, also on immutable storage', async () => {

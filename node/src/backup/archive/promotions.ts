@@ -1,8 +1,16 @@
 // The objects that announce promotions. They are how a primary that was only cut off learns that a
 // standby has replaced it.
 import { z } from 'zod';
-import { messageOf, type PromotionMark } from '../../base/index.ts';
+import {
+  formatId,
+  messageOf,
+  parseInstallation,
+  replacedBy,
+  type Installation,
+  type PromotionMark,
+} from '../../base/index.ts';
 import { parseJsonRecord } from '../../platform/json-record.ts';
+import type { OriginResponse } from '../../wire/gen/archive.ts';
 import { objectsBetween, type Destination } from '../destinations/destination.ts';
 import { BackupError, unlessImmutable } from '../errors.ts';
 
@@ -11,41 +19,67 @@ const OBJECT = /^promotion-\d{6,}-[0-9a-f]{16}\.json$/;
 const promotionMark = z.object({
   id: z.string(),
   epoch: z.int(),
-  kind: z.enum(['planned', 'forced']),
+  kind: z.enum(['planned', 'forced', 'detached']),
   cluster: z.string(),
   clusterId: z.string(),
+  installation: z.string().optional(),
   source: z.string(),
   sourceId: z.string(),
+  sourceInstallation: z.string().optional(),
+  discarded: z.string().optional(),
   formerMembers: z.array(z.string()),
 });
 
 /** @throws RecordError */
-export const parsePromotion = (text: string): PromotionMark => parseJsonRecord(promotionMark, text);
+const parsePromotion = (text: string): PromotionMark => parseJsonRecord(promotionMark, text);
 
 const objectOf = ({ epoch, id }: PromotionMark): string =>
   `promotion-${String(epoch).padStart(6, '0')}-${id}.json`;
 
-/** A running cluster. */
-export interface Lineal {
-  readonly name: string;
+/** Who a running cluster is, and where its data comes from. */
+export interface Provenance {
+  /** Undefined for members that were started by hand, or run a version before 0.11. */
+  readonly installation: Installation | undefined;
   readonly clusterId: string;
   readonly formerMembers: readonly string[];
-  readonly epoch: number;
+  /** The last promotion of its data, which may be that of another cluster. */
+  readonly promotion: PromotionMark | undefined;
 }
 
-/**
- * The promotion that has replaced this cluster, or the one that it was restored from. A new cluster
- * with the same name, and a clone with another name, are not replaced.
- */
+/** @throws RecordError */
+export const provenanceOf = (origin: OriginResponse): Provenance => ({
+  installation: parseInstallation(origin.installation),
+  clusterId: formatId(origin.header?.clusterId ?? 0n),
+  formerMembers: origin.formerMembers,
+  promotion: origin.promotion === '' ? undefined : parsePromotion(origin.promotion),
+});
+
+/** Whether the promotion is that of this cluster, and not one that it has with a copy of the data. */
+export function isOwn(promotion: PromotionMark | undefined, cluster: Provenance): boolean {
+  const id = promotion?.installation;
+  return promotion?.clusterId === cluster.clusterId || (!!id && id === cluster.installation?.id);
+}
+
+export const isInDrill = (cluster: Provenance): boolean =>
+  cluster.promotion?.kind === 'detached' && isOwn(cluster.promotion, cluster);
+
+/** The promotion that has replaced this cluster, if any. */
 export function supersedingOf(
   promotions: readonly PromotionMark[],
-  { name, clusterId, formerMembers, epoch }: Lineal,
+  cluster: Provenance & { readonly name: string },
 ): PromotionMark | undefined {
-  const last = promotions.findLast(({ source, cluster }) => source === name || cluster === name);
-  if (last?.source !== name || last.epoch <= epoch) return undefined;
-  const isOfThisData =
-    last.sourceId === clusterId || last.formerMembers.some((id) => formerMembers.includes(id));
-  return isOfThisData ? last : undefined;
+  const { name, installation, clusterId, formerMembers, promotion } = cluster;
+  const epoch = installation?.epoch ?? promotion?.epoch ?? 0;
+  const later = promotions.filter((one) => one.epoch > epoch && !isOwn(one, cluster));
+  const named = installation && later.findLast((one) => replacedBy(one).includes(installation.id));
+  if (named !== undefined) return named;
+  // The rest is for announcements of version 0.10, and for a replaced site that was lost and then
+  // installed again from its backups. A clone with another name is not replaced.
+  const last = promotions.findLast((one) => one.source === name || one.cluster === name);
+  if (last?.source !== name || !later.includes(last)) return undefined;
+  const wasPromoted = last.sourceInstallation !== undefined && isOwn(promotion, cluster);
+  const isRestored = !wasPromoted && last.formerMembers.some((id) => formerMembers.includes(id));
+  return last.sourceId === clusterId || isRestored ? last : undefined;
 }
 
 /** The promotions at one destination. Each object is read once. */

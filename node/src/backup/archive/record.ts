@@ -17,13 +17,14 @@ const essentials = z.object({
   format: z.literal(1),
   id: z.string(),
   cluster: z.object({ name: z.string(), id: z.string() }),
+  installation: z.object({ id: z.string(), epoch: z.int() }).optional(),
   start: point,
 });
 
 /** Drops the other fields of a timeline. */
 export function recordOf(timeline: TimelineRecord): TimelineRecord {
-  const { format, id, cluster, reason, previous, previousEndIndex, start } = timeline;
-  return { format, id, cluster, reason, previous, previousEndIndex, start };
+  const { format, id, cluster, installation, reason, previous, previousEndIndex, start } = timeline;
+  return { format, id, cluster, installation, reason, previous, previousEndIndex, start };
 }
 
 export async function writeRecord(destination: Destination, record: TimelineRecord): Promise<void> {

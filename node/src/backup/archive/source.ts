@@ -1,6 +1,6 @@
 // The cluster as the archiver sees it: which member to read from, and whether its log continues the
 // archive.
-import { GrpcStatus, equalBytes, messageOf } from '../../base/index.ts';
+import { GrpcStatus, equalBytes, messageOf, present } from '../../base/index.ts';
 import { statusOf } from '../../client/errors.ts';
 import {
   ArchiveReportRequest,
@@ -105,13 +105,9 @@ export class ClusterSource {
     return this.withLeader((leader) => leader.report(ArchiveReportRequest.create(request)));
   }
 
-  /** @throws BackupError Source unless a member responds */
-  reach(): Promise<void> {
-    return this.withMembers(() => Promise.resolve());
-  }
-
+  /** Needs no leader. */
   origin(): Promise<OriginResponse> {
-    return this.withLeader((leader) => leader.origin());
+    return this.withMembers(([newest]) => present(newest, 'discovery finds a member').origin());
   }
 
   stepDown(request: StepDownRequest): Promise<unknown> {

@@ -1,4 +1,5 @@
 // Scheduled backups pause while a cluster serves no clients by design. Its primary has the data.
+import { isDrill } from '../../base/index.ts';
 import { readStates } from '../../client/member-pages.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
 import { KubernetesApi, RecordStore, isStandby, type KitFile } from '../../kubernetes/index.ts';
@@ -38,5 +39,5 @@ async function isRecordedStandby({ name, namespace }: KitFile): Promise<boolean>
   const api = KubernetesApi.fromPod(undefined, TIMEOUT_MS);
   const store = new RecordStore(api, { namespace, statefulSet: name });
   const record = await store.read().finally(() => api.close());
-  return record !== undefined && isStandby(record);
+  return record !== undefined && (isStandby(record) || isDrill(record.standby));
 }

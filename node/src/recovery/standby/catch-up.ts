@@ -1,19 +1,16 @@
 // Brings a copy to the end of its timeline, and builds a new copy from a base backup. Both are the
 // steps of a point-in-time restore.
+import { timestampOf } from '../../apply/index.ts';
 import { present } from '../../base/index.ts';
 import type { ArchiveSource } from '../../backup/archive/ranges.ts';
 import { listNextSegments } from '../../backup/archive/segment-listing.ts';
 import { pointOf } from '../../backup/archive/segment.ts';
-import {
-  chainOf,
-  type BaseBackup,
-  type Segment,
-  type Timeline,
-} from '../../backup/archive/timeline.ts';
+import { chainOf, type Segment } from '../../backup/archive/timeline.ts';
 import { BackupError } from '../../backup/errors.ts';
 import { ownerText } from '../../backup/owner.ts';
 import { membersOfData } from '../../server/index.ts';
 import { downloadDatabase, replayLog } from '../point-in-time/replay-log.ts';
+import type { Rebuild } from './choose-base.ts';
 import { Copy, copyDirectories, pathsIn, renameDurably, type Place } from './copy.ts';
 import { ofKnownVersions } from './known-versions.ts';
 
@@ -54,7 +51,7 @@ async function replaySegments(
   options: CatchUp,
 ): Promise<number> {
   const { replay } = copy;
-  const origin = present(copy.origin, 'only the copy of a source catches up');
+  let origin = present(copy.origin, 'only the copy of a source catches up');
   const segments = chainOf(listed.filter(({ defect }) => defect === undefined));
   let endIndex = replay.index;
   for (const { first, last } of segments)
@@ -62,6 +59,7 @@ async function replaySegments(
   const firstPending = () => listed.find(({ last }) => last.index > replay.index)?.last.timeMs;
   options.onPending(firstPending());
   const toIndex = Math.min(endIndex, options.limitIndex);
+  const keyId = segments.find(({ last }) => last.index >= toIndex)?.keyId ?? '';
   if (toIndex > replay.index)
     await replayLog(source, replay, {
       timeline: { id: origin.timeline, segments, bases: [] },
@@ -69,7 +67,13 @@ async function replaySegments(
       after: origin.point,
       vet: ofKnownVersions,
       onTimestamp(timeMs, entry) {
-        copy.setOrigin({ ...origin, point: present(pointOf(entry), 'it is a timestamp entry') });
+        origin = {
+          ...origin,
+          point: present(pointOf(entry), 'it is a timestamp entry'),
+          installation: timestampOf(entry)?.installation ?? origin.installation,
+          ...(entry.index === toIndex && { keyId }),
+        };
+        copy.setOrigin(origin);
         options.onPending(timeMs);
         return Promise.resolve();
       },
@@ -86,10 +90,10 @@ async function replaySegments(
 export async function buildCopy(
   place: Place,
   source: ArchiveSource,
-  { timeline, base }: { readonly timeline: Timeline; readonly base: BaseBackup },
+  { timeline, base, containsCopy }: Rebuild,
 ): Promise<void> {
   const { disk } = place.world;
-  const { partial, complete } = copyDirectories(place);
+  const { partial, complete, diverged } = copyDirectories(place);
   const paths = pathsIn(partial);
   await disk.makeDirectory(paths.snapDir);
   await downloadDatabase(source, base, paths.database, place.world);
@@ -98,7 +102,9 @@ export async function buildCopy(
     copy.setOrigin({
       source: ownerText(timeline.cluster),
       sourceId: timeline.cluster.id,
+      installation: timeline.installation,
       timeline: timeline.id,
+      keyId: base.encryption?.keyId ?? '',
       formerMembers: membersOfData(copy.replay.backend),
       point: base.archive.start,
     });
@@ -117,5 +123,5 @@ export async function buildCopy(
   }
   for (const directory of [paths.snapDir, paths.memberDir, partial])
     await disk.syncDirectory(directory);
-  await renameDurably(place, partial, complete);
+  await renameDurably(place, partial, containsCopy ? complete : diverged);
 }

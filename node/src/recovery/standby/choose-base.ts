@@ -1,4 +1,5 @@
 // Decides from a listing of the source whether a copy continues, or starts again from a base backup.
+import { replacedBy, type Followed, type PromotionMark } from '../../base/index.ts';
 import type { ArchiveCatalog } from '../../backup/archive/catalog.ts';
 import {
   compareTimelines,
@@ -28,21 +29,39 @@ export interface Situation extends Selection {
   readonly key: SealingKey | undefined;
   readonly nowMs: number;
   readonly copy: { readonly origin: Origin; readonly index: number } | undefined;
+  /** What the cluster follows. It applies to a member without a copy. */
+  readonly followed: Followed | undefined;
+  /** In the order of their epochs. */
+  readonly announced: readonly PromotionMark[];
   /** Why the copy cannot continue in its timeline, if it has just failed to. */
   readonly failure: 'hole' | 'damage' | undefined;
 }
 
+export interface Rebuild {
+  readonly kind: 'restore';
+  readonly timeline: Timeline;
+  readonly base: BaseBackup;
+  /** The new copy is known to have every write of the current one. */
+  readonly containsCopy: boolean;
+}
+
 export type Choice =
-  | { readonly kind: 'continue' }
-  | { readonly kind: 'restore'; readonly timeline: Timeline; readonly base: BaseBackup }
+  /** `foreign` is a later timeline of another installation with the source's name. */
+  | { readonly kind: 'continue'; readonly foreign?: Timeline | undefined }
+  | Rebuild
   /** The source has moved on, and cannot be followed there yet. */
   | { readonly kind: 'wait'; readonly timeline: Timeline };
 
 /** @throws BackupError NotFound, Refused */
 export function chooseBase(catalog: ArchiveCatalog, situation: Situation): Choice {
   const { copy, failure, nowMs, label } = situation;
-  const timelines = timelinesOf(catalog, situation);
+  const named = timelinesOf(catalog, situation);
+  const followed = followedIn(catalog, situation);
+  const timelines = followed === undefined ? named : ofFollowed(named, followed, situation);
   const newest = timelines.at(-1);
+  const foreign = named.at(-1) === newest ? undefined : named.at(-1);
+  if (newest === undefined && foreign !== undefined)
+    throw new BackupError('Refused', foreignProblem(foreign));
   if (newest === undefined)
     throw new BackupError(
       'NotFound',
@@ -53,10 +72,11 @@ export function chooseBase(catalog: ArchiveCatalog, situation: Situation): Choic
   const range = latest && recoverableRanges([latest]).at(-1);
   const base = range && baseAmong(range.bases, situation.key);
   const unchanged: Choice =
-    own === newest ? { kind: 'continue' } : { kind: 'wait', timeline: newest };
+    own === newest ? { kind: 'continue', foreign } : { kind: 'wait', timeline: newest };
   if (range === undefined || base === undefined) return unchanged;
   const { timeline, to } = range;
-  const restore = { kind: 'restore', timeline, base } as const;
+  const containsCopy = contains(timelines, timeline, situation);
+  const restore = { kind: 'restore', timeline, base, containsCopy } as const;
   if (copy === undefined) {
     const isPending = newest.ranges.length === 0 && nowMs - newest.start.timeMs < NEW_TIMELINE_MS;
     return isPending ? unchanged : restore;
@@ -66,11 +86,69 @@ export function chooseBase(catalog: ArchiveCatalog, situation: Situation): Choic
     return helps && to.index > copy.index ? restore : unchanged;
   }
   if (own !== undefined && compareTimelines(timeline.id, own.id) < 0) return unchanged;
-  if (isRelated(timelines, timeline, base, copy.origin)) return restore;
+  if (followed !== undefined || isRelated(timelines, timeline, base, copy.origin)) return restore;
   throw new BackupError(
     'Refused',
     `timeline ${timeline.id} of ${ownerText(timeline.cluster)} belongs to a cluster that did not start from the data that this standby has. To keep that data, promote the standby with standby.promote: forced. To follow the new cluster, deploy a new standby`,
   );
+}
+
+export const foreignProblem = ({ id, cluster }: Timeline): string =>
+  `timeline ${id} of ${ownerText(cluster)} belongs to another installation than the one that this standby follows. If that is a copy, give it a name of its own. If the source was installed again, set standby.from.timeline: ${id}`;
+
+export function followedBy({ installation, sourceId, timeline }: Origin): Followed | undefined {
+  return installation && { installation, clusterId: sourceId, timeline };
+}
+
+/** Undefined if the source has no known installation. The timelines' ancestry then decides. */
+function followedIn(
+  { timelines }: ArchiveCatalog,
+  { timeline, copy, followed }: Situation,
+): Followed | undefined {
+  const { installation, cluster } = timelines.find(({ id }) => id === timeline) ?? {};
+  const current = copy === undefined ? followed : followedBy(copy.origin);
+  const isSelected = installation !== undefined && cluster !== undefined;
+  if (!isSelected || installation.id === current?.installation.id) return current;
+  return { installation, clusterId: cluster.id, timeline };
+}
+
+/** The timelines of an installation, and of those that have been promoted in its place. */
+function ofFollowed(
+  timelines: readonly Timeline[],
+  { installation, clusterId, timeline }: Followed,
+  { announced }: Situation,
+): Timeline[] {
+  const installations = new Set([installation.id]);
+  const clusterIds = new Set([clusterId]);
+  for (const one of announced) {
+    const replaces =
+      replacedBy(one).some((id) => installations.has(id)) || clusterIds.has(one.sourceId);
+    if (!replaces || one.epoch <= installation.epoch) continue;
+    if (one.installation !== undefined) installations.add(one.installation);
+    clusterIds.add(one.clusterId);
+  }
+  return timelines.filter(
+    (one) =>
+      one.id === timeline ||
+      (one.installation ? installations.has(one.installation.id) : clusterIds.has(one.cluster.id)),
+  );
+}
+
+/** Whether a timeline continues the copy: after a gap, or after a planned move. */
+function contains(
+  timelines: readonly Timeline[],
+  timeline: Timeline,
+  { copy, failure, announced }: Situation,
+): boolean {
+  if (copy === undefined) return true;
+  const { origin } = copy;
+  // A segment that does not continue the copy can be of another history.
+  if (timeline.id === origin.timeline) return failure === 'hole';
+  const isMove = ({ kind, sourceId, clusterId }: PromotionMark): boolean =>
+    kind === 'planned' && sourceId === origin.sourceId && clusterId === timeline.cluster.id;
+  const isContinued = historyOf(timelines, timeline).some(({ id }) => id === origin.timeline);
+  const hasGrown = timeline.end.revision >= origin.point.revision;
+  return hasGrown && (isContinued || announced.some(isMove));
 }
 
 function timelinesOf(catalog: ArchiveCatalog, situation: Situation): Timeline[] {
@@ -113,4 +191,15 @@ function isRelated(
     current = timelines.find(({ id }) => id === previous && compareTimelines(id, current!.id) < 0);
   }
   return false;
+}
+
+/** What keeps the copy from being current while a choice holds, and since when. */
+export function obstacleOf(choice: Choice, origin: Origin | undefined) {
+  if (choice.kind === 'continue') return undefined;
+  const { id, start } = choice.timeline;
+  const problem =
+    choice.kind === 'wait'
+      ? `waiting for a base backup of timeline ${id}`
+      : `base backup ${choice.base.name} could not be restored; the member's log has the reason`;
+  return { problem, sinceMs: id === origin?.timeline ? origin.point.timeMs : start.timeMs };
 }

@@ -1,7 +1,7 @@
 // A member's copy of the source's database. It is stored next to the member's data directory, with
 // the same layout, so that a promotion only has to rename it.
 import { dirname } from 'node:path';
-import { pause, utf8FromText } from '../../base/index.ts';
+import { pause, utf8FromText, type Installation } from '../../base/index.ts';
 import type { Point } from '../../backup/archive/names.ts';
 import {
   Replay,
@@ -21,16 +21,28 @@ export interface Place extends RestoreWorld {
 export interface Origin {
   readonly source: string;
   readonly sourceId: string;
+  /** Undefined until the copy has an entry of version 0.11, and for members started by hand. */
+  readonly installation?: Installation | undefined;
   readonly timeline: string;
+  /** That of the last segment, or '' if it is not encrypted. Version 0.10 does not record it. */
+  readonly keyId?: string | undefined;
   readonly formerMembers: readonly string[];
   /** The last timestamp entry that the copy has. */
   readonly point: Point;
 }
 
-/** A copy is built in `partial`, and is renamed to `complete` and then to `current`. */
+/**
+ * A copy is built in `partial`, and is renamed to `complete` and then to `current`. If it may lack
+ * writes of the current copy, it is renamed to `diverged` instead of `complete`.
+ */
 export function copyDirectories({ world, dataDir }: Place) {
   const current = siblingPaths(world.disk, dataDir).standby;
-  return { current, partial: `${current}-partial`, complete: `${current}-complete` };
+  return {
+    current,
+    partial: `${current}-partial`,
+    complete: `${current}-complete`,
+    diverged: `${current}-diverged`,
+  };
 }
 
 export const pathsIn = (directory: string): DataPaths =>
@@ -44,13 +56,20 @@ export class Copy {
   /** Finishes an interrupted replacement. Returns undefined if the member has no copy. */
   static async openCurrent(place: Place): Promise<Copy | undefined> {
     const { disk } = place.world;
-    const { current, partial, complete } = copyDirectories(place);
+    const { current, partial, complete, diverged } = copyDirectories(place);
     await disk.removeDirectory(partial);
     if (await disk.exists(complete)) {
       // The old copy may go only once the new one survives a power failure.
       await disk.syncDirectory(dirname(current));
       await disk.removeDirectory(current);
       await renameDurably(place, complete, current);
+    }
+    if (await disk.exists(diverged)) {
+      await disk.syncDirectory(dirname(current));
+      const path = await setAside(place, current);
+      if (path !== undefined)
+        place.logger.warn('renamed the previous copy, which may have other writes', { path });
+      await renameDurably(place, diverged, current);
     }
     return (await disk.exists(pathsIn(current).database)) ? Copy.open(place, current) : undefined;
   }

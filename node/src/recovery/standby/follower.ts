@@ -4,24 +4,32 @@ import {
   DESTINATION_SILENCE_MS,
   messageOf,
   type CopyPosition,
+  type Followed,
   type PromotionMark,
   type StandbyProgress,
-  type StepDown,
 } from '../../base/index.ts';
 import { loadArchive } from '../../backup/archive/catalog.ts';
 import { Promotions } from '../../backup/archive/promotions.ts';
 import { highestRevision, type ArchiveSource } from '../../backup/archive/ranges.ts';
+import type { Timeline } from '../../backup/archive/timeline.ts';
 import type { Destination } from '../../backup/destinations/destination.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
 import { isBackupError } from '../../backup/errors.ts';
-import { promotionIn } from '../../server/index.ts';
 import { BackendCorruptError } from '../../storage/index.ts';
 import { buildCopy, catchUp } from './catch-up.ts';
-import { chooseBase, type Choice, type Selection, type Situation } from './choose-base.ts';
-import { Copy, copyDirectories, setAside, type Origin, type Place } from './copy.ts';
+import {
+  chooseBase,
+  foreignProblem,
+  obstacleOf,
+  type Rebuild,
+  type Selection,
+  type Situation,
+} from './choose-base.ts';
+import { Copy, copyDirectories, setAside, type Place } from './copy.ts';
 import { Pace } from './pace.ts';
 import { withSharedListing } from './shared-listing.ts';
 import { SourceChanges } from './source-changes.ts';
+import { heldIn, type Held } from './successor.ts';
 import { WatchedSource } from './watched-source.ts';
 
 /** How often the timelines are listed, unless the member waits for a base backup. */
@@ -53,18 +61,21 @@ export class Follower {
   problem = '';
   /** The promotions that the source's destination has announced. */
   announced: readonly PromotionMark[] = [];
+  /** Describes the copy, also while it is closed. */
+  held: Held | undefined;
+  /** What the cluster has recorded as its source. */
+  followed: Followed | undefined;
   private readonly place: FollowerPlace;
   private readonly source: StandbySource;
   private readonly promotions = new Promotions();
   private readonly changes: SourceChanges;
   private copy: Copy | undefined;
-  /** Describes the copy, also while it is closed. */
-  private held: { origin: Origin; revision: number; stepDown: StepDown | undefined } | undefined;
   private pendingSinceMs: number | undefined;
   private highestRevision = 0;
   private checkDueMs = -Infinity;
   /** What the last choice has found. It holds until the next one. */
   private obstacle: { readonly problem: string; readonly sinceMs?: number } | undefined;
+  private foreign: Timeline | undefined;
   private failedBase = { name: '', untilMs: 0 };
   private reclaimDueMs = -Infinity;
   private restoring = '';
@@ -80,14 +91,6 @@ export class Follower {
     this.changes = new SourceChanges(place.world.clock);
   }
 
-  get stepDown(): StepDown | undefined {
-    return this.held?.stepDown;
-  }
-
-  get sourceId(): string | undefined {
-    return this.held?.origin.sourceId;
-  }
-
   get progress(): StandbyProgress {
     const { origin, revision = 0, stepDown } = this.held ?? {};
     const nowMs = this.place.world.clock.wallMs();
@@ -95,6 +98,9 @@ export class Follower {
     const completeUntilMs = origin?.point.timeMs ?? 0;
     const pendingSinceMs = this.pendingSinceMs ?? this.obstacle?.sinceMs;
     const isCurrent = origin !== undefined && pendingSinceMs === undefined && this.problem === '';
+    // Once the source has archived after that timeline began, the other cluster is only a copy.
+    const { foreign } = this;
+    const isOvertaken = foreign !== undefined && foreign.start.timeMs > completeUntilMs;
     return {
       source: origin?.source ?? '',
       revision,
@@ -103,7 +109,8 @@ export class Follower {
       isSourceSilent: isCurrent && !stepDown && nowMs - completeUntilMs > SOURCE_SILENCE_MS,
       isDestinationSilent,
       steppedDownFor: stepDown?.successor ?? '',
-      problem: this.restoring || this.reported,
+      problem: this.restoring || this.reported || (isOvertaken ? foreignProblem(foreign) : ''),
+      token: '',
     };
   }
 
@@ -123,15 +130,18 @@ export class Follower {
   /** Makes the copy durable. Returns undefined if there is none. */
   async position(): Promise<CopyPosition | undefined> {
     await this.open();
-    const { copy } = this;
-    if (copy?.origin === undefined) return undefined;
-    const { point, ...origin } = copy.origin;
+    const { copy, held } = this;
+    if (copy === undefined || held === undefined) return undefined;
+    const { point, source, sourceId, installation, timeline, formerMembers } = held.origin;
     const { backend, index, revision } = copy.replay;
     await backend.commitNow();
-    const epochs = this.announced.filter(({ cluster }) => cluster === origin.source);
     return {
-      ...origin,
-      epoch: Math.max(promotionIn(backend.bucket('meta'))?.epoch ?? 0, epochs.at(-1)?.epoch ?? 0),
+      source,
+      sourceId,
+      sourceInstallation: installation?.id,
+      timeline,
+      formerMembers,
+      epoch: held.epoch,
       index,
       contentId: copy.contentId,
       completeUntilMs: point.timeMs,
@@ -167,7 +177,7 @@ export class Follower {
     const hasAdvanced = this.held?.origin.point.id !== before && this.obstacle === undefined;
     if (this.problem === '' || hasAdvanced) this.workedAtMs = nowMs;
     this.report(nowMs - this.workedAtMs < PROBLEM_GRACE_MS ? '' : this.problem);
-    this.pace.endStep(this.held?.revision, this.stepDown?.id, this.problem);
+    this.pace.endStep(this.held?.revision, this.held?.stepDown?.id, this.problem);
   }
 
   /** A failure leaves the copy usable, or else fails the next step. */
@@ -222,7 +232,9 @@ export class Follower {
     const { destination } = source;
     this.announced = await this.promotions.list(destination);
     const stuck = failure && `${failure} ${this.copy?.replay.index}`;
-    const isDue = await this.changes.isChoiceDue(source, stuck);
+    const followed = this.copy === undefined ? this.followed?.installation.id : '';
+    const facts = [stuck, followed, this.announced.length].join();
+    const isDue = await this.changes.isChoiceDue(source, facts);
     try {
       const choice = isDue ? await this.choose(source, failure) : undefined;
       const isWaiting = this.copy === undefined || this.obstacle?.sinceMs !== undefined;
@@ -242,9 +254,11 @@ export class Follower {
     this.highestRevision = highestRevision(catalog);
     const copy = this.copy?.origin && { origin: this.copy.origin, index: this.copy.replay.index };
     const nowMs = this.place.world.clock.wallMs();
-    const situation = { ...this.source, label: destination.label, key, nowMs, copy, failure };
+    const { followed, announced } = this;
+    const known = { label: destination.label, key, nowMs, copy, failure, followed, announced };
     try {
-      const choice = chooseBase(catalog, situation);
+      const choice = chooseBase(catalog, { ...this.source, ...known });
+      this.foreign = choice.kind === 'continue' ? choice.foreign : undefined;
       this.obstacle = obstacleOf(choice, copy?.origin);
       return choice;
     } catch (error) {
@@ -254,7 +268,7 @@ export class Follower {
     }
   }
 
-  private async restore(source: ArchiveSource, choice: Extract<Choice, { kind: 'restore' }>) {
+  private async restore(source: ArchiveSource, choice: Rebuild) {
     const { clock } = this.place.world;
     const { name } = choice.base;
     if (name === this.failedBase.name && clock.monotonicMs() < this.failedBase.untilMs)
@@ -281,18 +295,6 @@ export class Follower {
   }
 
   private noteCopy(): void {
-    const { origin, replay } = this.copy ?? {};
-    this.held = origin &&
-      replay && { origin, revision: replay.revision, stepDown: replay.stepDown.current };
+    this.held = this.copy && heldIn(this.copy);
   }
-}
-
-function obstacleOf(choice: Choice, origin: Origin | undefined) {
-  if (choice.kind === 'continue') return undefined;
-  const { id, start } = choice.timeline;
-  const problem =
-    choice.kind === 'wait'
-      ? `waiting for a base backup of timeline ${id}`
-      : `base backup ${choice.base.name} could not be restored; the member's log has the reason`;
-  return { problem, sinceMs: id === origin?.timeline ? origin.point.timeMs : start.timeMs };
 }

@@ -9,6 +9,8 @@ import {
 } from '../../base/index.ts';
 import { urlOf } from '../../backup/destinations/urls.ts';
 import {
+  ARCHIVES,
+  DISCARD_SUCCESSOR,
   PROMOTE,
   PROMOTE_REVISION,
   STANDBY_FROM,
@@ -22,11 +24,15 @@ import {
 } from '../../kubernetes/index.ts';
 import { ownerOf, type StandbyDeps, type StandbyRoles } from '../../pod/index.ts';
 import type { StandbySource } from './follower.ts';
+import { inquire } from './inquiry.ts';
 import { openSource } from './open-source.ts';
-import { PrimaryWatch, primaryOf } from './primary-watch.ts';
+import { PrimaryWatch } from './primary-watch.ts';
+import { primaryOf } from './primary.ts';
 import type { StandbySettings } from './role.ts';
 import type { Site } from './site.ts';
 import { StandbyMember } from './standby-member.ts';
+
+const REQUESTS = ['planned', 'forced', 'detached'] as const;
 
 export async function standbyRoles(deps: StandbyDeps): Promise<StandbyRoles> {
   const text = deps.environment[STANDBY_FROM];
@@ -49,10 +55,13 @@ export async function standbyRoles(deps: StandbyDeps): Promise<StandbyRoles> {
         run: (stopped) => member.run(AbortSignal.any([stopped, recordLost.signal])),
       };
     },
-    watcher: (instance) =>
+    watcher: (instance, isServing) =>
       new PrimaryWatch(
         siteOf(deps, source, { data: instance.data }),
-        primaryOf(instance.member, () => instance.isArchived),
+        primaryOf(instance.member, {
+          isArchived: () => Promise.resolve(instance.isArchived),
+          isServing,
+        }),
       ),
   };
 }
@@ -69,13 +78,14 @@ function siteOf(
   { onMissing, data }: SiteOptions,
 ): Site {
   const { world, logger, pods, records, volume, reporter } = deps;
-  return {
+  const site: Site = {
     world,
     logger,
     source,
     dataDir: deps.configNow().dataDir,
     quotaBytes: () => deps.configNow().quotaBackendBytes,
     cluster: `${pods.namespace}/${pods.statefulSet}`,
+    installationId: () => records.installation?.id ?? '',
     name: pods.nameOf(pods.ordinal),
     settings: () => settingsOf(deps),
     async read() {
@@ -93,13 +103,19 @@ function siteOf(
       });
       return written?.standby;
     },
+    async ownPromotions() {
+      const { annotations } = (await statefulSetOf(deps)).metadata;
+      return annotations?.[ARCHIVES] === undefined ? [] : inquire(site);
+    },
     async beforeInstall(promotion) {
       const mark = markOf(promotion);
       await volume.setGeneration(mark.generation);
       await volume.markOwner(mark.clusterId, ownerOf(pods));
     },
-    announce: (reason, message) => void reporter.info(reason, message),
+    announce: (reason, message) =>
+      void reporter[reason === 'PromotionRefused' ? 'warn' : 'info'](reason, message),
   };
+  return site;
 }
 
 /** Each change of the role starts a generation, so that no earlier data resumes. */
@@ -122,15 +138,22 @@ function markOf({ clusterId, generation }: Promotion): DataMark {
   };
 }
 
-async function settingsOf({ api, pods, configNow }: StandbyDeps): Promise<StandbySettings> {
+async function statefulSetOf({ api, pods }: StandbyDeps) {
   const set = await api.find(STATEFUL_SETS, { namespace: pods.namespace, name: pods.statefulSet });
   if (set === undefined) throw new Error(`StatefulSet ${pods.statefulSet} is missing`);
-  const { [PROMOTE]: promote, [PROMOTE_REVISION]: requestId } = set.metadata.annotations ?? {};
+  return set;
+}
+
+async function settingsOf(deps: StandbyDeps): Promise<StandbySettings> {
+  const { pods, configNow } = deps;
+  const set = await statefulSetOf(deps);
+  const { annotations = {} } = set.metadata;
   const scheme = configNow().advertisePeerUrls[0]?.startsWith('https:') ? 'https' : 'http';
   const ordinals = Array.from({ length: set.spec?.replicas ?? 1 }, (_, ordinal) => ordinal);
   return {
-    promote: promote === 'planned' || promote === 'forced' ? promote : 'none',
-    requestId,
+    promote: REQUESTS.find((one) => one === annotations[PROMOTE]) ?? 'none',
+    discardSuccessor: annotations[DISCARD_SUCCESSOR] ?? '',
+    requestId: annotations[PROMOTE_REVISION],
     members: Object.fromEntries(
       ordinals.map((one) => [pods.nameOf(one), pods.peerUrlOf(one, scheme)]),
     ),

@@ -90,6 +90,7 @@ export function positionOfOwnData({ replay, origin, contentId }: Copy): CopyPosi
   return {
     source: stepDown.current.successor,
     sourceId: '',
+    sourceInstallation: stepDown.current.successorId,
     formerMembers: membersOfData(backend),
     epoch: promotionIn(backend.bucket('meta'))?.epoch ?? 0,
     timeline: '',

@@ -1,77 +1,51 @@
-// Runs alongside a serving cluster that uses the standby settings, and ends its role as the primary:
-// when its source has replaced it, or when a forced promotion undoes its step-down.
+// Runs alongside a primary that uses the standby settings. It decides when a starting member may
+// serve, and ends the role: after a replacement, an undone step-down, or a drill.
 import {
   backoffDelayMs,
-  formatId,
+  isDrill,
   messageOf,
   pause,
   waitAtMost,
   type PromotionMark,
   type StandbyState,
+  type StepDown,
 } from '../../base/index.ts';
-import { Promotions, announce, supersedingOf } from '../../backup/archive/promotions.ts';
+import { Promotions, announce, isOwn, supersedingOf } from '../../backup/archive/promotions.ts';
 import { ownerText } from '../../backup/owner.ts';
-import {
-  formerMembers,
-  promotionIn,
-  stepDownAsSuperseded,
-  type Member,
-} from '../../server/index.ts';
-import { asStandby, isForcedDue, withRequestUsed } from './role.ts';
-import type { Site } from './site.ts';
+import type { StandbySource } from './follower.ts';
+import type { Primary, PrimaryFacts } from './primary.ts';
+import { asStandby, isForcedDue, withRequestUsed, type StandbySettings } from './role.ts';
+import type { ClusterSite } from './site.ts';
+import { refusalOf, successorAt } from './successor.ts';
 
 const POLL_MS = 2_000;
+/** How often the source's destination is listed while nothing is written. */
+const IDLE_CHECK_MS = 10_000;
+/** A member that may start unchecked still waits this long for the check. */
+const START_CHECK_MS = 1_000;
 /** How long a replaced cluster waits for its archiver, so that its timeline has its last writes. */
 const LAST_UPLOAD_MS = 10_000;
 const LAST_UPLOAD_POLL_MS = 200;
 /** A standby needs no permission to write to its source, so that write may never succeed. */
 const LONGEST_ANNOUNCE_PAUSE_MS = 10 * 60_000;
-
-export interface PrimaryFacts {
-  readonly clusterId: string;
-  readonly formerMembers: readonly string[];
-  readonly promotion: PromotionMark | undefined;
-  readonly hasSteppedDown: boolean;
-  readonly isLeader: boolean;
-}
-
-/** The running member. */
-export interface Primary {
-  /** Undefined while no member responds. */
-  facts(): Promise<PrimaryFacts | undefined>;
-  /** Resolves once the member's database has the entry. */
-  stepDown(successor: string): Promise<void>;
-  isArchived(): Promise<boolean>;
-}
-
-/** For a member in this process. */
-export function primaryOf(member: Member, isArchived: () => boolean): Primary {
-  return {
-    facts() {
-      const meta = member.state.backend.bucket('meta');
-      return Promise.resolve({
-        clusterId: formatId(member.membership.clusterId),
-        formerMembers: formerMembers(meta),
-        promotion: promotionIn(meta),
-        hasSteppedDown: member.state.stepDown.current !== undefined,
-        isLeader: member.isLeader,
-      });
-    },
-    stepDown: (successor) =>
-      stepDownAsSuperseded(member, successor).then(() => member.commitBackend()),
-    isArchived: () => Promise.resolve(isArchived()),
-  };
-}
+const CHECKING = 'look for a promotion of standby.from';
 
 export class PrimaryWatch {
-  private readonly site: Omit<Site, 'dataDir' | 'name' | 'beforeInstall'>;
+  /** Why a request of the operator is refused, or ''. */
+  refusal = '';
+  private readonly site: ClusterSite;
   private readonly primary: Primary;
   private readonly promotions = new Promotions();
-  private checking: Promise<void> | undefined;
+  /** What this member has read at the source's destination since it started. */
+  private finding: 'nothing' | 'replaced' | 'cleared' = 'nothing';
+  private readonly cleared = Promise.withResolvers<void>();
+  private isWaived = false;
+  private isChecking = false;
+  private checked = { atMs: -Infinity, revision: 0 };
   private announcing = { failures: 0, dueMs: -Infinity };
   private readonly logged = new Map<string, string>();
 
-  constructor(site: PrimaryWatch['site'], primary: Primary) {
+  constructor(site: ClusterSite, primary: Primary) {
     this.site = site;
     this.primary = primary;
   }
@@ -80,11 +54,26 @@ export class PrimaryWatch {
   async run(stopped: AbortSignal): Promise<boolean> {
     while (!stopped.aborted) {
       // Not awaited: the source's destination may be lost.
-      void this.checkSource();
+      if (!this.isChecking) void this.checkSource();
       if (await this.logging('read the role of the cluster', () => this.checkRole())) return true;
       await this.sleep(stopped);
     }
     return false;
+  }
+
+  /**
+   * The start check. Resolves when the member may serve, or on abort. It needs `run`.
+   * @param onWaiting called repeatedly with the reason
+   */
+  async untilCleared(stopped: AbortSignal, onWaiting: (reason: string) => void): Promise<void> {
+    while (!stopped.aborted) {
+      await waitAtMost(this.site.world.clock, START_CHECK_MS, this.cleared.promise);
+      if (this.finding === 'replaced') continue;
+      if (this.finding === 'cleared' || this.isWaived || (await this.primary.isServing())) return;
+      onWaiting(
+        `it is unknown whether the cluster in standby.from has replaced this one: ${this.logged.get(CHECKING) ?? 'its destination has not responded'}. Restore access to that destination. If the other cluster was not promoted, set standby.promote: forced here to start without the check`,
+      );
+    }
   }
 
   private async sleep(stopped: AbortSignal): Promise<void> {
@@ -94,72 +83,126 @@ export class PrimaryWatch {
     stopped.removeEventListener('abort', resolve);
   }
 
-  /** Never rejects. */
-  checkSource(): Promise<void> {
-    const check = () =>
-      this.logging('look for a promotion of standby.from', () => this.yieldIfReplaced());
-    return (this.checking ??= check().then(() => void (this.checking = undefined)));
+  private clear(): void {
+    this.finding = 'cleared';
+    this.cleared.resolve();
   }
 
   private async checkRole(): Promise<boolean> {
-    const { site, primary } = this;
+    const { site } = this;
     const [state, settings] = await Promise.all([site.read(), site.settings()]);
     if (state.role === 'standby') return true;
-    const { hasSteppedDown = false, isLeader = false } = (await primary.facts()) ?? {};
-    if (hasSteppedDown && isForcedDue(state, settings)) {
-      await primary.stepDown(site.cluster);
-      const change = { epoch: state.epoch, isPromotingItself: true };
-      const written = await site.update((newest) =>
-        newest.role === 'primary' && isForcedDue(newest, settings)
-          ? asStandby(newest, settings, change)
-          : undefined,
-      );
-      return written !== undefined;
-    }
+    if (isDrill(state)) return settings.promote !== 'detached' && this.endDrill();
+    const isDue = isForcedDue(state, settings);
+    this.isWaived = isDue || state.isStartCheckWaived === true;
+    const { stepDown, isLeader = false } = (await this.primary.facts()) ?? {};
+    if (stepDown === undefined || settings.promote !== 'forced') this.refusal = '';
+    else if (this.mayUndo(stepDown, settings) && isDue) return this.undo(stepDown, settings);
     // A follower may not have applied the step-down yet.
-    if ((isLeader || settings.promote !== 'forced') && withRequestUsed(state, settings))
-      await site.update((newest) =>
-        newest.role === 'primary' ? withRequestUsed(newest, settings) : undefined,
-      );
+    if (!isLeader && settings.promote === 'forced') return false;
+    const change = (newest: StandbyState) => this.withStartCheckRecorded(newest, settings);
+    if (change(state)) await site.update(change);
     return false;
   }
 
-  private async yieldIfReplaced(): Promise<void> {
-    const { site, primary } = this;
-    const { source, cluster } = site;
-    if (source === undefined) return;
-    const found = await this.promotions.list(source.destination);
-    const facts = await primary.facts();
-    if (facts === undefined) return;
-    const own = facts.promotion;
-    const lineal = { ...facts, name: cluster, epoch: own?.epoch ?? 0 };
-    const newer = supersedingOf(found, lineal);
-    const isSource = (name: string) =>
-      source.owner === undefined || ownerText(source.owner) === name;
-    if (newer !== undefined && isSource(newer.cluster)) return this.yieldTo(newer);
-    const isDue = facts.isLeader && own?.clusterId === facts.clusterId && isSource(own.source);
-    if (isDue && !found.some(({ id }) => id === own.id)) await this.tellSource(own);
+  /** Also marks a forced promotion as used, because on a primary it only waives the check. */
+  private withStartCheckRecorded(state: StandbyState, settings: StandbySettings) {
+    if (state.role !== 'primary') return undefined;
+    const wasWaived = state.isStartCheckWaived === true;
+    const hasRead = this.checked.atMs > -Infinity || this.site.source === undefined;
+    const isWaived = !hasRead && (wasWaived || isForcedDue(state, settings));
+    const used = withRequestUsed(state, settings);
+    if (isWaived === wasWaived) return used;
+    return { ...(used ?? state), isStartCheckWaived: isWaived || undefined };
   }
 
-  private async yieldTo(newer: PromotionMark): Promise<void> {
+  private mayUndo(stepDown: StepDown, { discardSuccessor }: StandbySettings): boolean {
+    const successor = successorAt(stepDown, 0);
+    const refusal =
+      successor.reference === discardSuccessor
+        ? ''
+        : `the cluster is not promoted: ${refusalOf(successor)}`;
+    if (refusal !== '' && refusal !== this.refusal) this.site.announce('PromotionRefused', refusal);
+    this.refusal = refusal;
+    return refusal === '';
+  }
+
+  private async undo(stepDown: StepDown, settings: StandbySettings): Promise<boolean> {
+    // The database must have the entry, because it becomes the copy.
+    await this.primary.stepDown({ name: stepDown.successor, id: stepDown.successorId });
+    const written = await this.site.update((newest) =>
+      newest.role === 'primary' && isForcedDue(newest, settings)
+        ? asStandby(newest, settings, { isPromotingItself: true })
+        : undefined,
+    );
+    return written !== undefined;
+  }
+
+  /** A forced promotion that ends the drill stays due. */
+  private async endDrill(): Promise<boolean> {
+    const written = await this.site.update((newest) =>
+      isDrill(newest) ? { ...newest, role: 'standby', promotion: undefined } : undefined,
+    );
+    if (written === undefined) return false;
+    this.site.announce('BecameStandby', 'the drill has ended; its data is set aside');
+    return true;
+  }
+
+  private async checkSource(): Promise<void> {
+    this.isChecking = true;
+    await this.logging(CHECKING, () => this.yieldIfReplaced());
+    this.isChecking = false;
+  }
+
+  private async yieldIfReplaced(): Promise<void> {
+    const { source, cluster, world } = this.site;
+    if (source === undefined) return this.clear();
+    const facts = await this.primary.facts();
+    if (facts === undefined) return;
+    const own = isOwn(facts.promotion, facts) ? facts.promotion : undefined;
+    if (own?.kind === 'detached') return this.clear();
+    // It serves no client, but must report its state.
+    if (facts.stepDown !== undefined) this.clear();
+    if (!this.isCheckDue(facts)) return;
+    const atMs = world.clock.monotonicMs();
+    const found = await this.promotions.list(source.destination);
+    const newer = supersedingOf(found, { ...facts, name: cluster });
+    if (newer !== undefined) await this.yieldTo(newer, source);
+    else this.clear();
+    this.checked = { atMs, revision: facts.revision };
+    const isDue = facts.isLeader && own !== undefined && isSource(source, own.source);
+    if (isDue && !found.some(({ id }) => id === own.id)) await this.tellSource(source, own);
+  }
+
+  /** Listings are billed, so the leader checks for all members, and less often while idle. */
+  private isCheckDue({ isLeader, hasLeader, revision, stepDown }: PrimaryFacts): boolean {
+    if (this.finding !== 'cleared') return true;
+    if (hasLeader && !isLeader) return false;
+    const isIdle = this.site.world.clock.monotonicMs() < this.checked.atMs + IDLE_CHECK_MS;
+    return !isIdle || revision !== this.checked.revision || stepDown !== undefined;
+  }
+
+  private async yieldTo(newer: PromotionMark, source: StandbySource): Promise<void> {
     const { site, primary } = this;
     const { clock } = site.world;
-    const isPast = ({ role, epoch }: StandbyState) => role === 'standby' || epoch >= newer.epoch;
-    // The cluster stops even if its state cannot be read.
-    if (await site.read().then(isPast, () => false)) return;
+    if (this.finding === 'nothing') this.finding = 'replaced';
     const deadlineMs = clock.monotonicMs() + LAST_UPLOAD_MS;
-    // Without a quorum it acknowledges nothing anyway.
-    await waitAtMost(
-      clock,
-      LAST_UPLOAD_MS,
-      primary.stepDown(newer.cluster).catch(() => {}),
+    const steppedDown = primary.stepDown({ name: newer.cluster, id: newer.installation }).then(
+      () => this.clear(),
+      () => {},
     );
+    // Without a quorum it acknowledges nothing anyway.
+    await waitAtMost(clock, LAST_UPLOAD_MS, steppedDown);
+    if (!isSource(source, newer.cluster)) return;
     do await pause(clock, LAST_UPLOAD_POLL_MS);
     while (clock.monotonicMs() < deadlineMs && !(await primary.isArchived().catch(() => false)));
     const settings = await site.settings();
-    const change = { epoch: newer.epoch, isPromotingItself: false };
+    const { epoch, installation: id, clusterId } = newer;
+    const followed = id === undefined ? undefined : { installation: { id, epoch }, clusterId };
     const written = await site.update((state) =>
-      isPast(state) ? undefined : asStandby(state, settings, change),
+      state.role === 'standby' || state.epoch >= epoch
+        ? undefined
+        : asStandby(state, settings, { epoch, followed }),
     );
     if (written !== undefined)
       site.announce(
@@ -169,15 +212,14 @@ export class PrimaryWatch {
   }
 
   /** The former primary's archiver reads this, and makes it stop. */
-  private async tellSource(promotion: PromotionMark): Promise<void> {
-    const { source, world } = this.site;
-    const nowMs = world.clock.monotonicMs();
-    if (source === undefined || nowMs < this.announcing.dueMs) return;
+  private async tellSource({ destination }: StandbySource, own: PromotionMark): Promise<void> {
+    const nowMs = this.site.world.clock.monotonicMs();
+    if (nowMs < this.announcing.dueMs) return;
     const { failures } = this.announcing;
     const dueMs = nowMs + backoffDelayMs(failures, POLL_MS, LONGEST_ANNOUNCE_PAUSE_MS);
     this.announcing = { failures: failures + 1, dueMs };
     await this.logging("announce the promotion at the source's destination", () =>
-      announce(source.destination, promotion),
+      announce(destination, own),
     );
   }
 
@@ -196,3 +238,6 @@ export class PrimaryWatch {
     }
   }
 }
+
+const isSource = ({ owner }: StandbySource, name: string): boolean =>
+  owner === undefined || ownerText(owner) === name;

@@ -9,7 +9,7 @@ import {
 import { isForcedDue, promoted, withRequestUsed, type StandbySettings } from './role.ts';
 
 const members = { m1: 'http://m1:2380', m2: 'http://m2:2380', m3: 'http://m3:2380' };
-const FORCED: StandbySettings = { promote: 'forced', members };
+const FORCED: StandbySettings = { promote: 'forced', discardSuccessor: '', members };
 
 const positionAt = (index: number, isAtEnd = false): CopyPosition => ({
   source: 'east',
@@ -30,6 +30,8 @@ const decide = (candidates: StandbyState['candidates'], name: string, waitedMs: 
     id: 'a',
     kind: 'forced',
     cluster: 'west',
+    installation: 'w',
+    discarded: undefined,
     name,
     waitedMs,
   })?.promotion;
@@ -80,4 +82,12 @@ test('a forced promotion applies again only after it was unset, and never for an
   const unset = use(used, { promote: 'none' });
   const isDue = (requestId?: string) => isForcedDue(unset, { ...FORCED, requestId });
   expect([isDue('3'), isDue('4'), isDue('6'), isDue()]).toEqual([false, false, true, true]);
+});
+
+test('naming a successor is a new request, and removing the name is not', () => {
+  const named = { ...FORCED, discardSuccessor: 'west@1' };
+  const refused = withRequestUsed(NEW_STANDBY, FORCED)!;
+  expect([isForcedDue(refused, FORCED), isForcedDue(refused, named)]).toEqual([false, true]);
+  const used = withRequestUsed(NEW_STANDBY, named)!;
+  expect([isForcedDue(used, FORCED), isForcedDue(used, named)]).toEqual([false, false]);
 });

@@ -10,6 +10,7 @@ import {
 } from '../../base/index.ts';
 import { compareTimelines } from '../../backup/archive/history.ts';
 import { plannedCluster } from '../../server/index.ts';
+import type { KnownSuccessor } from './successor.ts';
 
 /** How long members with the same source may take to reach the same entry. */
 const LEVELING_MS = 1_500;
@@ -20,24 +21,30 @@ const LONG_GRACE_MS = 15_000;
 const FORCED = 'forced';
 const MAX_USED_REQUESTS = 100;
 
+export type Request = Promotion['kind'];
+
 export interface StandbySettings {
-  readonly promote: 'none' | 'planned' | 'forced';
+  readonly promote: 'none' | Request;
+  /** '' if it is not set. */
+  readonly discardSuccessor: string;
   /** Identifies the deployment that asks for a forced promotion, if the installer can. */
   readonly requestId?: string | undefined;
   /** The configured members, and their peer URLs. */
   readonly members: Readonly<Record<string, string>>;
 }
 
-const requestsOf = ({ promote, requestId }: StandbySettings): string[] =>
-  promote === 'forced' ? [FORCED, requestId ?? []].flat() : [];
+/** A request that names a successor is a new one, after the same request without it was refused. */
+const requestsOf = ({ promote, discardSuccessor, requestId }: StandbySettings): string[] =>
+  promote === 'forced' ? [`${FORCED} ${discardSuccessor}`.trim(), requestId ?? []].flat() : [];
 
 export const isForcedDue = ({ usedRequests }: StandbyState, settings: StandbySettings): boolean =>
   settings.promote === 'forced' && !requestsOf(settings).some((one) => usedRequests.includes(one));
 
 /** Records the current request as used, or that there is none. Undefined if that is recorded. */
 export function withRequestUsed(state: StandbyState, settings: StandbySettings) {
-  const requests = requestsOf(settings);
-  const kept = state.usedRequests.filter((one) => one !== FORCED && !requests.includes(one));
+  const plain = { ...settings, discardSuccessor: '' };
+  const requests = new Set([...requestsOf(plain), ...requestsOf(settings)]);
+  const kept = state.usedRequests.filter((one) => !one.startsWith(FORCED) && !requests.has(one));
   const usedRequests = [...kept, ...requests].slice(-MAX_USED_REQUESTS);
   return usedRequests.join() === state.usedRequests.join() ? undefined : { ...state, usedRequests };
 }
@@ -46,7 +53,7 @@ export function withRequestUsed(state: StandbyState, settings: StandbySettings) 
 export function asStandby(
   state: StandbyState,
   settings: StandbySettings,
-  change: { readonly epoch: number; readonly isPromotingItself: boolean },
+  change: Partial<Pick<StandbyState, 'epoch' | 'followed' | 'isPromotingItself'>>,
 ): StandbyState {
   return {
     ...(withRequestUsed(state, settings) ?? state),
@@ -76,8 +83,10 @@ export const furthestOf = ({ candidates }: StandbyState): CopyPosition | undefin
 
 export interface Proposal {
   readonly id: string;
-  readonly kind: Promotion['kind'];
+  readonly kind: Request;
   readonly cluster: string;
+  readonly installation: string;
+  readonly discarded: KnownSuccessor | undefined;
   /** The proposing member, and how long it has been a candidate. */
   readonly name: string;
   readonly waitedMs: number;
@@ -87,12 +96,12 @@ export interface Proposal {
 export function promoted(
   state: StandbyState,
   settings: StandbySettings,
-  { id, kind, cluster, name, waitedMs }: Proposal,
+  { id, kind, cluster, installation, discarded, name, waitedMs }: Proposal,
 ): StandbyState | undefined {
   const position = state.candidates[name];
   if (state.role !== 'standby' || position === undefined) return undefined;
   // A member that is ahead proposes its own copy sooner, unless it is down.
-  const isBehind = kind === 'forced' && comparePositions(furthestOf(state)!, position) > 0;
+  const isBehind = kind !== 'planned' && comparePositions(furthestOf(state)!, position) > 0;
   if (isBehind && waitedMs < 2 * LONG_GRACE_MS) return undefined;
   const members = Object.entries(settings.members);
   const voters = members.filter(([one]) => state.candidates[one]?.contentId === position.contentId);
@@ -101,26 +110,35 @@ export function promoted(
   const counts = { members: members.length, voters: voters.length, absent: absent.length };
   if (!(name in settings.members) || waitedMs < graceMsOf(counts, isAtEnd)) return undefined;
   const peerUrls = Object.fromEntries(voters);
-  // The successor of a cluster that promotes itself may have taken one epoch and one bump.
-  const steps = state.isPromotingItself === true ? 2 : 1;
-  const { source, sourceId, formerMembers, revision } = position;
+  // A successor that is discarded may have taken one epoch and one bump.
+  const isUndo = state.isPromotingItself === true;
+  const bumps = isUndo || discarded ? 2 : 1;
+  const lastEpoch = Math.max(state.epoch, position.epoch, discarded?.epoch ?? 0) + Number(isUndo);
+  const { source, sourceId, sourceInstallation, formerMembers, revision } = position;
   const highest = Math.max(...Object.values(state.candidates).map((one) => one.highestRevision));
   const promotion: Promotion = {
     id,
-    epoch: Math.max(state.epoch, position.epoch) + steps,
+    epoch: kind === 'detached' ? state.epoch : lastEpoch + 1,
     kind,
     cluster,
     clusterId: formatId(clusterOf({ id, voters: peerUrls }, name).clusterId),
+    installation,
     source,
     sourceId,
+    sourceInstallation,
+    discarded: discarded?.installation,
     formerMembers,
     position: { ...position, isAtEnd },
-    revisionBump: kind === 'planned' ? 0 : highest - revision + steps * REVISION_BUMP,
+    revisionBump: kind === 'planned' ? 0 : highest - revision + bumps * REVISION_BUMP,
     voters: peerUrls,
     absent,
   };
   const { usedRequests } = withRequestUsed(state, settings) ?? state;
-  return { ...NEW_PRIMARY, epoch: promotion.epoch, usedRequests, promotion };
+  const primary = { ...NEW_PRIMARY, epoch: promotion.epoch, usedRequests, promotion };
+  // The source's destination may be lost, and its cluster cannot have replaced this one yet.
+  return kind === 'detached'
+    ? { ...primary, followed: state.followed }
+    : { ...primary, isStartCheckWaived: true };
 }
 
 /** @param isAtEnd no member that is absent can have more */

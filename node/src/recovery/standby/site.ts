@@ -1,12 +1,14 @@
 // What a member's standby code needs from the place where its cluster runs: Kubernetes, a local
 // supervisor or the simulation.
-import type { Promotion, StandbyState } from '../../base/index.ts';
+import type { Promotion, PromotionMark, StandbyState } from '../../base/index.ts';
 import type { FollowerPlace, StandbySource } from './follower.ts';
 import type { StandbySettings } from './role.ts';
 
 export interface Site extends FollowerPlace {
   /** NAMESPACE/NAME, or NAME outside Kubernetes. */
   readonly cluster: string;
+  /** Known once `read` has succeeded. */
+  installationId(): string;
   /** The member's name. */
   readonly name: string;
   /** Undefined without standby.from. */
@@ -20,7 +22,12 @@ export interface Site extends FollowerPlace {
   update(
     change: (state: StandbyState) => StandbyState | undefined,
   ): Promise<StandbyState | undefined>;
+  /** What the cluster's own destination announces. Empty if the cluster does not archive. */
+  ownPromotions(): Promise<readonly PromotionMark[]>;
   /** Called just before the promoted data appears in the data directory. */
   beforeInstall(promotion: Promotion): Promise<void>;
-  announce(reason: 'Promoted' | 'BecameStandby', message: string): void;
+  announce(reason: 'Promoted' | 'PromotionRefused' | 'BecameStandby', message: string): void;
 }
+
+/** The part that is the same for all members. */
+export type ClusterSite = Omit<Site, 'name' | 'dataDir'>;

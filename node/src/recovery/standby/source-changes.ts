@@ -31,12 +31,12 @@ export class SourceChanges {
 
   /**
    * Returns whether the last choice may be outdated. If so, the caller makes a new one.
-   * @param failure describes where the copy is stuck, if it is
+   * @param known what else the choice depends on, such as where the copy is stuck
    * @throws BackupError Destination
    */
-  async isChoiceDue({ destination, key }: ArchiveSource, failure = ''): Promise<boolean> {
+  async isChoiceDue({ destination, key }: ArchiveSource, known = ''): Promise<boolean> {
     const listing = destination.openListing();
-    let facts = [failure, ...keyIdsOf(key)].join();
+    let facts = [known, ...keyIdsOf(key)].join();
     for await (const { name } of objectsBetween(listing, 'timeline-', 'timeline.')) facts += name;
     const isSame = facts === this.facts && (await this.hasSameBackups(listing));
     if (isSame && this.clock.monotonicMs() < this.retryDueMs) return false;

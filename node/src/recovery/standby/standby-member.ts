@@ -7,13 +7,14 @@ import {
   promotionSummary,
   waitAtMost,
   type CopyPosition,
-  type Promotion,
   type StandbyProgress,
   type StandbyState,
 } from '../../base/index.ts';
+import { followedBy } from './choose-base.ts';
 import { Copy, setAside } from './copy.ts';
 import { Follower } from './follower.ts';
 import { adoptOwnData, installCopy, positionOfOwnData } from './install.ts';
+import { OwnDestination } from './own-destination.ts';
 import {
   comparePositions,
   furthestOf,
@@ -21,9 +22,11 @@ import {
   promoted,
   withCandidate,
   withRequestUsed,
+  type Request,
   type StandbySettings,
 } from './role.ts';
 import type { Site } from './site.ts';
+import { verdictOn, type Verdict } from './verdict.ts';
 
 const POLL_MS = 1_000;
 /** While a promotion is requested, and while members are agreeing on it. */
@@ -34,6 +37,7 @@ const FORCED_SILENCE_MS = 3_000;
 
 export class StandbyMember {
   private readonly site: Site;
+  private readonly ownDestination: OwnDestination;
   private follower: Follower | undefined;
   /** The copy of a cluster that promotes itself. */
   private ownData: Copy | undefined;
@@ -42,8 +46,11 @@ export class StandbyMember {
   private isEnding = false;
   private wakeFollower = Promise.withResolvers<void>();
   private wakeControl = Promise.withResolvers<void>();
-  private request: Promotion['kind'] | undefined;
-  private lastPromotion: Promotion | undefined;
+  private request: Request | undefined;
+  private discardSuccessor = '';
+  private promotedAt: string | undefined;
+  /** What this member has last recorded as the cluster's source. */
+  private recordedSource: string | undefined;
   /** While this is set, the state may list it, so the copy must not change. */
   private offered: CopyPosition | undefined;
   private offeredAtMs = 0;
@@ -53,12 +60,28 @@ export class StandbyMember {
 
   constructor(site: Site) {
     this.site = site;
+    this.ownDestination = new OwnDestination(site);
   }
 
   get progress(): StandbyProgress {
     const progress = this.follower?.progress ?? NO_PROGRESS;
-    const planned = this.request === 'planned' && this.follower?.stepDown && this.plannedObstacle();
-    return { ...progress, problem: progress.problem || planned || this.problem };
+    const { problem, token } = this.verdict;
+    return { ...progress, token, problem: progress.problem || problem || this.problem };
+  }
+
+  private get verdict(): Verdict {
+    const { site, follower, ownDestination, request, discardSuccessor, promotedAt } = this;
+    return verdictOn({
+      own: { name: site.cluster, id: site.installationId() },
+      request,
+      discardSuccessor,
+      promotedAt,
+      ownDestination,
+      held: follower?.held,
+      progress: follower?.progress ?? NO_PROGRESS,
+      stepProblem: follower?.problem ?? '',
+      promotions: [...(follower?.announced ?? []), ...(ownDestination.promotions ?? [])],
+    });
   }
 
   /** Resolves when the cluster is a primary and this member's disk is ready for that, or on abort. */
@@ -97,8 +120,11 @@ export class StandbyMember {
     if (!this.isPrepared) await this.prepare(state);
     const before = this.request;
     const isForced = state.isPromotingItself === true || isForcedDue(state, settings);
-    this.request = isForced ? 'forced' : settings.promote === 'planned' ? 'planned' : undefined;
-    this.lastPromotion = state.promotion;
+    const { promote } = settings;
+    const wanted = promote === 'planned' || promote === 'detached' ? promote : undefined;
+    this.request = isForced ? 'forced' : wanted;
+    this.discardSuccessor = settings.discardSuccessor;
+    this.promotedAt = state.promotion?.position.contentId;
     this.problem = this.noteOn(settings);
     if (this.request !== before) {
       this.chased = undefined;
@@ -106,12 +132,34 @@ export class StandbyMember {
     }
     if (isForced && this.qualifies() && (this.follower?.watched.silentMs ?? 0) > FORCED_SILENCE_MS)
       this.follower?.watched.interrupt();
-    if (this.follower) this.following ??= this.follow(this.follower);
-    if (!isForced && withRequestUsed(state, settings))
-      await site.update((newest) => withRequestUsed(newest, settings));
+    if (this.follower) {
+      this.follower.followed = state.followed;
+      this.following ??= this.follow(this.follower);
+      this.ownDestination.poll(this.request !== undefined, () => this.wakeFollower.resolve());
+      await this.recordSource(this.follower, state);
+    }
+    // A refused request must not take effect later, when this standby follows the successor.
+    const { isRefused, problem } = this.verdict;
+    if ((!isForced || isRefused) && withRequestUsed(state, settings)) {
+      const written = await site.update((newest) => withRequestUsed(newest, settings));
+      if (written && isForced)
+        site.announce('PromotionRefused', `the standby is not promoted: ${problem}`);
+    }
     if (this.offered !== undefined || site.name in state.candidates)
       await this.agree(state, settings);
     return false;
+  }
+
+  /** A member that lags must not undo what another has recorded, so each records only changes. */
+  private async recordSource({ held }: Follower, state: StandbyState): Promise<void> {
+    const followed = held && followedBy(held.origin);
+    if (followed === undefined) return;
+    const text = JSON.stringify(followed);
+    if (text !== this.recordedSource && text !== JSON.stringify(state.followed))
+      await this.site.update((newest) =>
+        newest.role === 'standby' ? { ...newest, followed } : undefined,
+      );
+    this.recordedSource = text;
   }
 
   private noteOn({ promote }: StandbySettings): string {
@@ -127,7 +175,7 @@ export class StandbyMember {
     if (state.isPromotingItself === true) await adoptOwnData(site);
     const path = await setAside(site, site.dataDir);
     if (path !== undefined)
-      site.logger.warn('renamed the data directory of the former primary', { path });
+      site.logger.warn('renamed the data directory, because the cluster is a standby', { path });
     if (state.isPromotingItself === true) {
       this.ownData ??= await Copy.openCurrent(site);
       this.offer(this.ownData && positionOfOwnData(this.ownData));
@@ -161,8 +209,7 @@ export class StandbyMember {
 
   private async step(follower: Follower): Promise<void> {
     follower.watched.resume();
-    const isFinal =
-      this.request === 'forced' || (this.request === 'planned' && !!follower.stepDown);
+    const isFinal = this.request === 'planned' ? !!follower.held?.stepDown : !!this.request;
     // A source that is only cut off keeps archiving, so members would never stop at the same entry.
     await follower.step(isFinal, this.chased?.isAtEnd ? this.chased.index : undefined);
     if (!this.qualifies()) return;
@@ -172,21 +219,7 @@ export class StandbyMember {
   }
 
   private qualifies(): boolean {
-    if (this.request === 'planned') return this.plannedObstacle() === '';
-    return this.request === 'forced' && (this.ownData !== undefined || this.progress.source !== '');
-  }
-
-  /** Why the copy is not at a step-down that promotes this cluster; empty if it is. */
-  private plannedObstacle(): string {
-    const { stepDown, announced = [], problem = '' } = this.follower ?? {};
-    const { cluster } = this.site;
-    if (stepDown === undefined) return 'the source has not stepped down';
-    if (stepDown.isSuperseded) return `the source was replaced by ${stepDown.successor}`;
-    if (stepDown.successor !== cluster) return `this standby is ${cluster}, and is not promoted`;
-    const isUsed =
-      this.lastPromotion?.position.contentId === stepDown.id ||
-      announced.some(({ sourceId }) => sourceId === this.follower?.sourceId);
-    return isUsed ? 'a cluster has already been promoted at that step-down' : problem;
+    return this.ownData === undefined ? this.verdict.qualifies : this.request === 'forced';
   }
 
   private async agree(state: StandbyState, settings: StandbySettings): Promise<void> {
@@ -212,7 +245,9 @@ export class StandbyMember {
     if (state.candidates[name]?.contentId !== offered.contentId) await list(offered);
     const id = hexFromBytes(world.random.bytes(8));
     const waitedMs = world.clock.monotonicMs() - this.offeredAtMs;
-    const proposal = { id, kind: request, cluster, name, waitedMs };
+    const installation = site.installationId();
+    const { discarded } = this.verdict;
+    const proposal = { id, kind: request, cluster, installation, discarded, name, waitedMs };
     const written = await site.update((newest) => promoted(newest, settings, proposal));
     if (written?.promotion === undefined) return;
     site.announce('Promoted', promotionSummary(written.promotion));

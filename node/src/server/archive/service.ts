@@ -1,16 +1,17 @@
 // The `binnacle.Archive` gRPC service.
 import { headerOf, unary, type Registration } from '../../api/index.ts';
-import { CLUSTER_REFERENCE, GrpcStatus, StatusError } from '../../base/index.ts';
+import { CLUSTER_REFERENCE, GrpcStatus, StatusError, installationText } from '../../base/index.ts';
 import { ArchiveService, ArchiveStatusResponse } from '../../wire/gen/archive.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { formerMembers } from '../restore/former-members.ts';
-import { promotionIn } from '../restore/promotion-mark.ts';
+import { installationOf, promotionIn } from '../restore/promotion-mark.ts';
 import type { Archiving } from './archiving.ts';
 import { stepDownAsSuperseded, stepDownFor } from './step-down.ts';
 
 const MAX_READ_BYTES = 4 * 1024 ** 2;
 const MAX_ERROR_LENGTH = 1_000;
+const INSTALLATION_ID = /^[0-9a-f]{16}$/;
 const TIMELINE = /^[\w-]{0,64}$/;
 
 export function archiveService(
@@ -52,20 +53,29 @@ export function archiveService(
       await access.requireLogin(call);
       const meta = state.backend.bucket('meta');
       const promotion = promotionIn(meta);
+      const installation = installationOf(member);
       return {
         header: headerOf(member),
         formerMembers: formerMembers(meta),
         isAuthEnabled: state.auth.isEnabled,
         steppedDownFor: state.stepDown.current?.successor ?? '',
+        stepDown: state.stepDown.current ? JSON.stringify(state.stepDown.current) : '',
         promotion: promotion === undefined ? '' : JSON.stringify(promotion),
+        installation: installation === undefined ? '' : installationText(installation),
       };
     }),
-    unary(ArchiveService.stepDown, async ({ successor, isSuperseded }, call) => {
+    unary(ArchiveService.stepDown, async ({ successor, successorId, isSuperseded }, call) => {
       await access.requireRoot(call);
       if (!CLUSTER_REFERENCE.test(successor))
         throw new StatusError(GrpcStatus.InvalidArgument, 'invalid name of the successor');
-      if (isSuperseded) await stepDownAsSuperseded(member, successor);
-      else await stepDownFor(member, calls, successor);
+      if (!INSTALLATION_ID.test(successorId) && !(isSuperseded && successorId === ''))
+        throw new StatusError(
+          GrpcStatus.InvalidArgument,
+          "a step-down needs the token from the standby's status, not its name",
+        );
+      const named = { name: successor, id: successorId || undefined };
+      if (isSuperseded) await stepDownAsSuperseded(member, named);
+      else await stepDownFor(member, calls, named);
       return { header: headerOf(member) };
     }),
   ];

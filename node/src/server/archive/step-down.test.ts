@@ -19,7 +19,10 @@ test.each([
     const body = url === 'm3' ? response : CURRENT;
     return body === undefined ? undefined : versionFromJson(body);
   };
-  const outcome = await stepDownFor(member, { version }, 'west').then(() => 'done', String);
+  const outcome = await stepDownFor(member, { version }, { name: 'west', id: '1' }).then(
+    () => 'done',
+    String,
+  );
   expect(outcome).toMatch(proposals === 1 ? 'done' : ': m3. Start, upgrade or remove them');
   expect(propose).toHaveBeenCalledTimes(proposals);
 });

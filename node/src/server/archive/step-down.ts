@@ -1,6 +1,6 @@
 // Proposes the entry with which the cluster stops serving (apply/step-down.ts).
 import { stepDownRequest } from '../../apply/index.ts';
-import { GrpcStatus, StatusError, hexFromBytes, type StepDown } from '../../base/index.ts';
+import { GrpcStatus, StatusError, hexFromBytes, type NamedInstallation } from '../../base/index.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 
@@ -8,15 +8,15 @@ import type { PeerCalls } from '../peer-api/peer-calls.ts';
  * Stops a cluster whose successor already serves. That must not wait for any member.
  * @throws as a proposal does
  */
-export function stepDownAsSuperseded(member: Member, successor: string): Promise<void> {
-  return propose(member, { successor, isSuperseded: true });
+export function stepDownAsSuperseded(member: Member, successor: NamedInstallation): Promise<void> {
+  return propose(member, successor, true);
 }
 
 /** @throws StatusError FailedPrecondition, and as a proposal does */
 export async function stepDownFor(
   member: Member,
   calls: Pick<PeerCalls, 'version'>,
-  successor: string,
+  successor: NamedInstallation,
 ): Promise<void> {
   const peers = member.membership.list().filter(({ id }) => id !== member.localId);
   const versions = await Promise.all(peers.map(({ peerUrls }) => calls.version(peerUrls)));
@@ -27,12 +27,21 @@ export async function stepDownFor(
       GrpcStatus.FailedPrecondition,
       `these members are unreachable, or run etcd or a version before 0.10: ${unknown.map(({ name }) => name).join(', ')}. Start, upgrade or remove them`,
     );
-  await propose(member, { successor, isSuperseded: false });
+  await propose(member, successor, false);
 }
 
-async function propose(member: Member, fields: Omit<StepDown, 'id'>): Promise<void> {
+async function propose(
+  member: Member,
+  to: NamedInstallation,
+  isSuperseded: boolean,
+): Promise<void> {
   if (member.state.stepDown.current !== undefined) return;
   const id = hexFromBytes(member.world.random.bytes(8));
-  const { request, username } = stepDownRequest({ id, ...fields });
+  const { request, username } = stepDownRequest({
+    id,
+    successor: to.name,
+    successorId: to.id,
+    isSuperseded,
+  });
   await member.propose(request, { username, authRevision: 0 });
 }

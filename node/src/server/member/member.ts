@@ -7,6 +7,7 @@ import {
   type StepDown,
   resourceShares,
   type CallContext,
+  type Installation,
   type Logger,
   type MemberId,
   type World,
@@ -74,6 +75,8 @@ export class Member implements MemberApi {
   readonly world: World;
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
+  /** In a pod, it follows the cluster state ConfigMap. */
+  installation: Installation | undefined;
   readonly newDigest = () => createHash('sha256');
 
   // The data, and access to it.
@@ -120,6 +123,7 @@ export class Member implements MemberApi {
     const { clock } = world;
     this.deps = deps;
     this.config = config;
+    this.installation = config.installation;
     this.logger = logger;
     this.world = world;
     this.state = state;

@@ -1,5 +1,11 @@
 // A promoted standby records its promotion in the database, so that its archiver can announce it.
-import { EMPTY_BYTES, textFromUtf8, utf8FromText, type PromotionMark } from '../../base/index.ts';
+import {
+  EMPTY_BYTES,
+  textFromUtf8,
+  utf8FromText,
+  type Installation,
+  type PromotionMark,
+} from '../../base/index.ts';
 import type { Backend, Bucket } from '../../storage/index.ts';
 
 const KEY = utf8FromText('binnaclePromotion');
@@ -13,6 +19,18 @@ export function promotionIn(meta: Bucket): PromotionMark | undefined {
   return stored && (JSON.parse(Buffer.from(stored).toString()) as PromotionMark);
 }
 
+interface Installed {
+  readonly installation: Installation | undefined;
+  readonly state: { readonly backend: Pick<Backend, 'bucket'> };
+}
+
+/** An installation that starts on promoted data, as after a reinstallation, continues its epochs. */
+export function installationOf({ installation, state }: Installed): Installation | undefined {
+  if (installation === undefined) return undefined;
+  const epoch = promotionIn(state.backend.bucket('meta'))?.epoch ?? 0;
+  return { id: installation.id, epoch: Math.max(installation.epoch, epoch) };
+}
+
 export function setPromotion(meta: Bucket, promotion: PromotionMark): void {
   const { id, epoch, kind, cluster, clusterId, source, sourceId, formerMembers } = promotion;
   const mark: PromotionMark = {
@@ -21,8 +39,11 @@ export function setPromotion(meta: Bucket, promotion: PromotionMark): void {
     kind,
     cluster,
     clusterId,
+    installation: promotion.installation,
     source,
     sourceId,
+    sourceInstallation: promotion.sourceInstallation,
+    discarded: promotion.discarded,
     formerMembers,
   };
   meta.put(KEY, utf8FromText(JSON.stringify(mark)));

@@ -134,7 +134,7 @@ async function serveRestore(
   if (successor !== undefined && request.method !== 'DELETE')
     throw new HttpError(
       409,
-      `the cluster has stepped down for ${successor}, and a restore would make both serve. Restore that cluster, or first set standby.promote: forced on this one`,
+      `the cluster has stepped down for ${successor}, and a restore would make both serve. Restore that cluster, or first undo the step-down (docs/tasks/standby.md)`,
     );
   if (step === '/hold') return holdWrites(deps, request);
   if (step === '/commit') {

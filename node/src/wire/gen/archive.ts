@@ -442,12 +442,14 @@ export interface OriginResponse {
   isAuthEnabled: boolean;
   steppedDownFor: string;
   promotion: string;
+  installation: string;
+  stepDown: string;
 }
 
 export const OriginResponse: Codec<OriginResponse> = {
   name: 'binnacle.OriginResponse',
   create(init) {
-    const m: OriginResponse = { header: undefined, formerMembers: [], isAuthEnabled: false, steppedDownFor: '', promotion: '' };
+    const m: OriginResponse = { header: undefined, formerMembers: [], isAuthEnabled: false, steppedDownFor: '', promotion: '', installation: '', stepDown: '' };
     return init === undefined ? m : Object.assign(m, init);
   },
   sizeOf(m) {
@@ -457,6 +459,8 @@ export const OriginResponse: Codec<OriginResponse> = {
     if (m.isAuthEnabled !== false) n += 1 + 1;
     if (m.steppedDownFor !== '') n += 1 + stringSize(m.steppedDownFor);
     if (m.promotion !== '') n += 1 + stringSize(m.promotion);
+    if (m.installation !== '') n += 1 + stringSize(m.installation);
+    if (m.stepDown !== '') n += 1 + stringSize(m.stepDown);
     return n;
   },
   write(m, w) {
@@ -481,6 +485,14 @@ export const OriginResponse: Codec<OriginResponse> = {
       w.varint(42);
       w.string(m.promotion);
     }
+    if (m.installation !== '') {
+      w.varint(50);
+      w.string(m.installation);
+    }
+    if (m.stepDown !== '') {
+      w.varint(58);
+      w.string(m.stepDown);
+    }
   },
   read(r, end) {
     let header_: ResponseHeader | undefined = undefined;
@@ -488,6 +500,8 @@ export const OriginResponse: Codec<OriginResponse> = {
     let isAuthEnabled_: boolean = false;
     let steppedDownFor_: string = '';
     let promotion_: string = '';
+    let installation_: string = '';
+    let stepDown_: string = '';
     while (r.position < end) {
       const tag = r.tag();
       switch (tag) {
@@ -508,30 +522,38 @@ export const OriginResponse: Codec<OriginResponse> = {
         case 42:
           promotion_ = r.string();
           break;
+        case 50:
+          installation_ = r.string();
+          break;
+        case 58:
+          stepDown_ = r.string();
+          break;
         default:
           r.skip(tag);
       }
     }
     if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_, formerMembers: formerMembers_, isAuthEnabled: isAuthEnabled_, steppedDownFor: steppedDownFor_, promotion: promotion_ };
+    return { header: header_, formerMembers: formerMembers_, isAuthEnabled: isAuthEnabled_, steppedDownFor: steppedDownFor_, promotion: promotion_, installation: installation_, stepDown: stepDown_ };
   },
 };
 
 export interface StepDownRequest {
   successor: string;
   isSuperseded: boolean;
+  successorId: string;
 }
 
 export const StepDownRequest: Codec<StepDownRequest> = {
   name: 'binnacle.StepDownRequest',
   create(init) {
-    const m: StepDownRequest = { successor: '', isSuperseded: false };
+    const m: StepDownRequest = { successor: '', isSuperseded: false, successorId: '' };
     return init === undefined ? m : Object.assign(m, init);
   },
   sizeOf(m) {
     let n = 0;
     if (m.successor !== '') n += 1 + stringSize(m.successor);
     if (m.isSuperseded !== false) n += 1 + 1;
+    if (m.successorId !== '') n += 1 + stringSize(m.successorId);
     return n;
   },
   write(m, w) {
@@ -543,10 +565,15 @@ export const StepDownRequest: Codec<StepDownRequest> = {
       w.varint(16);
       w.bool(m.isSuperseded);
     }
+    if (m.successorId !== '') {
+      w.varint(26);
+      w.string(m.successorId);
+    }
   },
   read(r, end) {
     let successor_: string = '';
     let isSuperseded_: boolean = false;
+    let successorId_: string = '';
     while (r.position < end) {
       const tag = r.tag();
       switch (tag) {
@@ -556,12 +583,15 @@ export const StepDownRequest: Codec<StepDownRequest> = {
         case 16:
           isSuperseded_ = r.bool();
           break;
+        case 26:
+          successorId_ = r.string();
+          break;
         default:
           r.skip(tag);
       }
     }
     if (r.position !== end) r.fail('field runs past its message');
-    return { successor: successor_, isSuperseded: isSuperseded_ };
+    return { successor: successor_, isSuperseded: isSuperseded_, successorId: successorId_ };
   },
 };
 

@@ -69,6 +69,8 @@ export const JSON_FIELDS: Readonly<Record<string, readonly JsonField[]>> = {
     { number: 3, name: 'is_auth_enabled', kind: 'bool' },
     { number: 4, name: 'stepped_down_for', kind: 'string' },
     { number: 5, name: 'promotion', kind: 'string' },
+    { number: 6, name: 'installation', kind: 'string' },
+    { number: 7, name: 'step_down', kind: 'string' },
   ],
   'binnacle.PrefixUse': [
     { number: 1, name: 'prefix', kind: 'bytes' },
@@ -94,6 +96,7 @@ export const JSON_FIELDS: Readonly<Record<string, readonly JsonField[]>> = {
   'binnacle.StepDownRequest': [
     { number: 1, name: 'successor', kind: 'string' },
     { number: 2, name: 'is_superseded', kind: 'bool' },
+    { number: 3, name: 'successor_id', kind: 'string' },
   ],
   'binnacle.StepDownResponse': [
     { number: 1, name: 'header', kind: 'message', type: 'etcdserverpb.ResponseHeader' },
