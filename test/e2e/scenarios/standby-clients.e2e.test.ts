@@ -9,7 +9,7 @@ import type { MountedSecret } from '../store/mounted-secret.ts';
 import {
   deploy,
   following,
-  nameOf,
+  tokenOf,
   untilFollows,
   untilStatus,
   withSecondSite,
@@ -83,7 +83,7 @@ scenario('keep declared clients through a rotation and a move', { all: ['helm'] 
     await assertAccess(east, ofEast);
 
     await deploy(west, { standby: { promote: 'planned' } });
-    await deploy(east, { standby: { stepDownFor: nameOf(west) } });
+    await deploy(east, { standby: { stepDownFor: await tokenOf(west) } });
     await untilStatus(west, /promoted +planned promotion/);
     await until('access with the credentials of the first site', () => assertAccess(west, ofEast));
     const ofWest = loaded(await west.mount('binnacle-shop'));

@@ -10,6 +10,7 @@ import {
   following,
   nameOf,
   shareCas,
+  tokenOf,
   untilFollows,
   untilStatus,
   withStandby,
@@ -26,8 +27,9 @@ async function move(
   order: 'step down first' | 'promote first',
 ): Promise<void> {
   const processes = await to.members.processes();
+  const stepDownFor = await tokenOf(to);
   const steps = [
-    () => deploy(from, { standby: { promote: 'none', stepDownFor: nameOf(to) } }),
+    () => deploy(from, { standby: { promote: 'none', stepDownFor } }),
     () => deploy(to, { standby: { promote: 'planned', stepDownFor: '' } }),
   ];
   client.takePauseMs();
@@ -116,7 +118,7 @@ scenario('force a promotion, and roll it back', { all: ['helm'] }, (east) =>
     await client.assertWrites(west);
 
     await deploy(east, { standby: { promote: 'planned' } });
-    await deploy(west, { standby: { promote: 'none', stepDownFor: nameOf(east) } });
+    await deploy(west, { standby: { promote: 'none', stepDownFor: await tokenOf(east) } });
     await untilFollows(west, east);
     // Revision 3 has promote: forced, which must not make a second primary.
     await west.installer.run('rollback', 'binnacle', '3', ...HELM_WAIT);

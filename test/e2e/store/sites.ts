@@ -31,6 +31,16 @@ export async function deploy(site: Store, change: Config): Promise<void> {
 export const untilStatus = (site: Store, pattern: RegExp): Promise<void> =>
   until(`${pattern} in the status`, async () => assert.match(await site.report('status'), pattern));
 
+/** What the primary needs to step down for this standby. */
+export async function tokenOf(standby: Store): Promise<string> {
+  let token: string | undefined;
+  await until('the token', async () => {
+    token = /stepDownFor: (\S+)/.exec(await standby.report('status'))?.[1];
+    return token !== undefined;
+  });
+  return token!;
+}
+
 /** Both commands must also exit with status 0. */
 export async function untilFollows(standby: Store, source: Store): Promise<void> {
   const lag = new RegExp(`following ${nameOf(source)}, revision \\d+, lag \\d`);

@@ -15,6 +15,9 @@ const WRITE_INTERVAL_MS = 100;
 
 export class TwoSiteClient implements AsyncDisposable {
   readonly ledger = new Ledger();
+  /** Why writes have failed. */
+  readonly failures: string[] = [];
+  timeoutMs = 2_000;
   readonly #client: Client;
   readonly #events: [key: string, revision: number][] = [];
   #lock: HeldLock | undefined;
@@ -24,8 +27,8 @@ export class TwoSiteClient implements AsyncDisposable {
   #acknowledgedMs = 0;
   #longestPauseMs = 0;
 
-  constructor(first: Store, second: Store) {
-    const endpoints = [first, second].map(({ members }) => `https://${members.address}:2379`);
+  constructor(first: Store, ...others: Store[]) {
+    const endpoints = [first, ...others].map(({ members }) => `https://${members.address}:2379`);
     this.#client = new Client({ endpoints, tls: first.secret.tls });
   }
 
@@ -49,7 +52,9 @@ export class TwoSiteClient implements AsyncDisposable {
     for (let count = 0; !this.#isStopped; count++) {
       const key = `${PREFIX}${count}`;
       this.ledger.unknown.add(key);
-      const result = await this.#client.put(key, '', { timeoutMs: 2_000 }).catch(() => undefined);
+      const result = await this.#client
+        .put(key, '', { timeoutMs: this.timeoutMs })
+        .catch((error) => void this.failures.push(String(error)));
       if (result !== undefined) {
         this.ledger.add({ key, revision: result.revision });
         const nowMs = performance.now();
