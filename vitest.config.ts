@@ -58,6 +58,7 @@ export const FULL_RUN_FILES = [
   'test/integration/pods/reverted-volumes',
   'test/integration/pods/space',
   'test/integration/process/tools',
+  'test/integration/standby/upgrade',
   'test/integration/standby-clients/credentials',
   'test/integration/standby-clients/go',
   'test/integration/tls/certificate-parity',

@@ -34,6 +34,7 @@ export class Site {
   readonly name: string;
   readonly directory: string;
   readonly endpoints: readonly string[];
+  binary = serverBinary;
   readonly #options: SiteOptions;
   #settings: object;
 
@@ -113,7 +114,7 @@ export class Site {
   /** @returns stdout */
   async binnacle(...args: string[]): Promise<string> {
     const options = { cwd: this.directory, env: this.#options.env ?? {}, timeoutMs: LIMIT_MS };
-    const { code, stdout, stderr } = await run(serverBinary, args, options);
+    const { code, stdout, stderr } = await run(this.binary, args, options);
     if (code !== 0)
       throw new Error(`binnacle ${args.join(' ')} in ${this.name}: ${stdout}${stderr}`);
     return stdout;

@@ -120,3 +120,26 @@ test("a promoted cluster does not prune its source's backups under the same name
   expect(await selected(identityOf(restored), new Date(dateOf(1)))).toBe(1);
   expect(await keptBy(identityOf(restored))).toEqual([0, 1, 4]);
 });
+
+function installed(installation: string, hour: number, id: string, restoredFrom?: string) {
+  const one = backup(hour, id, restoredFrom);
+  return { ...one, lineage: { ...one.lineage!, installation } };
+}
+
+test('an installation keeps its earlier backups, although a copy ran alongside', async () => {
+  const restored = installed('real', 4, 'c', 'a');
+  const { selected, keptBy } = await site(
+    installed('real', 0, 'a'),
+    installed('copy', 1, 'b', 'a'),
+    installed('real', 2, 'a'),
+    restored,
+  );
+  expect(await selected(identityOf(restored), new Date(dateOf(3)))).toBe(2);
+  expect(await keptBy(identityOf(restored))).toEqual([1, 4]);
+});
+
+test('an installation that has started empty does not succeed its earlier data', async () => {
+  const empty = installed('real', 1, 'b');
+  const { keptBy } = await site(installed('real', 0, 'a'), empty);
+  expect(await keptBy(identityOf(empty))).toEqual([0, 1]);
+});

@@ -48,6 +48,8 @@ export class StandbyPod {
   private readonly load: LoadStandby;
   private roles: Promise<StandbyRoles> | undefined;
   private watched: MemberInstance | undefined;
+  /** A restore restarts all members at once, and must not depend on the other site. */
+  private hasServed = false;
 
   constructor(deps: StandbyDeps, load: LoadStandby) {
     this.deps = deps;
@@ -61,6 +63,7 @@ export class StandbyPod {
   /** Resolves when the cluster is no longer a standby, or on abort. */
   async follow(stopped: AbortSignal, replicas: () => number | undefined): Promise<void> {
     const { api, pods, world, logger, certificates, configNow } = this.deps;
+    this.hasServed = false;
     const follower = (await this.loaded()).follower();
     const progress = () => follower.progress;
     const port = new StandbyPort({
@@ -112,7 +115,7 @@ export class StandbyPod {
     const isServing = async () => {
       const ordinals = member.membership.list().flatMap((one) => pods.ordinalOf(one) ?? []);
       const others = ordinals.filter((ordinal) => ordinal !== pods.ordinal);
-      return (await this.readyAmong(others)).length > 0;
+      return this.hasServed || (await this.readyAmong(others)).length > 0;
     };
     const watcher = (await this.loaded()).watcher(instance, isServing);
     void watcher.run(stopped).then((isDemoted) => isDemoted && onDemoted());
@@ -121,6 +124,7 @@ export class StandbyPod {
       this.startProblem = reason;
     });
     this.startProblem = undefined;
+    this.hasServed ||= !stopped.aborted;
   }
 
   private loaded(): Promise<StandbyRoles> {

@@ -42,6 +42,11 @@ test(
     const secondWeb = loaded(east, 'web');
     await west.edit({ tls: { caGeneration: 2 } });
 
+    await west.edit({ standby: { from: east.asSource, promote: 'detached' } });
+    await expect.poll(() => access(west, shop)).toEqual([true, true]);
+    expect(await access(west, firstWeb)).toEqual([false, false]);
+    await west.edit({ standby: { from: east.asSource } });
+
     await move(east, west);
     await Promise.all([east.settle(), west.settle()]);
     expect(await access(west, shop)).toEqual([true, true]);

@@ -3,6 +3,7 @@ import { expect, test, vi } from 'vitest';
 import { timestampRequest } from '../../apply/index.ts';
 import { SILENT_LOGGER } from '../../base/index.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
+import type { TimelineRecord } from '../../backup/archive/base-link.ts';
 import { sealingKey, type SealingKey } from '../../backup/encryption.ts';
 import { BackupError } from '../../backup/errors.ts';
 import { updateManifest } from '../../backup/manifest-store.ts';
@@ -15,10 +16,10 @@ import { Follower } from './follower.ts';
 const QUOTA_BYTES = 1024 * 1024;
 const SECOND = { id: '0002-00000000', previous: '0001-00000000' };
 
-async function following(key?: SealingKey) {
+async function following(key?: SealingKey, record: Partial<TimelineRecord> = {}) {
   const cluster = await ArchivedCluster.start();
   cluster.put('a', '1');
-  await cluster.archive(10, {}, key);
+  await cluster.archive(10, record, key);
   const time = { seconds: 10 };
   const clock = Object.assign(Object.create(realClock), {
     wallMs: () => at(time.seconds).getTime(),
@@ -38,7 +39,7 @@ async function following(key?: SealingKey) {
     destination,
     key: async () => keys.current,
     owner: undefined,
-    timeline: undefined,
+    timeline: undefined as string | undefined,
   };
   let follower = new Follower(place, source);
   await follower.step();
@@ -47,6 +48,7 @@ async function following(key?: SealingKey) {
     destination,
     disk,
     keys,
+    source,
     /** Takes a step after any grace period. */
     async step(seconds = time.seconds + 20) {
       time.seconds = seconds;
@@ -179,6 +181,26 @@ test.each(['unrelated', 'diverged'] as const)(
     expect(await standby.keysInCopy()).toBe('a');
   },
 );
+
+test('it follows another installation only on request, and then keeps its previous copy', async () => {
+  const standby = await following(undefined, { installation: { id: 'real', epoch: 0 } });
+  const other = await ArchivedCluster.start(standby.destination);
+  other.put('foreign', '1');
+  await other.archive(20, {
+    ...SECOND,
+    reason: 'diverged',
+    installation: { id: 'copy', epoch: 0 },
+  });
+  expect((await standby.step()).problem).toContain(`standby.from.timeline: ${SECOND.id}`);
+  await standby.write('b', 40);
+  expect(await standby.step()).toMatchObject({ revision: 3, problem: '' });
+  expect(await standby.keysInCopy()).toBe('a,b');
+
+  standby.source.timeline = SECOND.id;
+  await standby.step();
+  expect(await standby.keysInCopy()).toBe('foreign');
+  expect((await standby.disk.list('/volume')).sort().join()).toMatch(/^old-[^,]+,standby$/);
+});
 
 test('it applies no entry of a later version', async () => {
   const standby = await following();

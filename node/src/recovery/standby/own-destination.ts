@@ -15,7 +15,8 @@ export class OwnDestination {
   private error = 'it has not responded yet';
   private failures = 0;
   private firstReadMs: number | undefined;
-  private dueMs = -Infinity;
+  /** Infinity during a read, and after one has succeeded. */
+  private failedAtMs = -Infinity;
 
   constructor(site: OwnDestination['site']) {
     this.site = site;
@@ -40,18 +41,19 @@ export class OwnDestination {
   poll(isUrgent: boolean, onRead: () => void): void {
     const { clock } = this.site.world;
     const nowMs = clock.monotonicMs();
-    if (nowMs < this.dueMs) return;
+    const retries = isUrgent ? 0 : Math.max(0, this.failures - 1);
+    if (nowMs < this.failedAtMs + backoffDelayMs(retries, FIRST_RETRY_MS, LONGEST_RETRY_MS)) return;
     this.firstReadMs ??= nowMs;
-    this.dueMs = Infinity;
+    this.failedAtMs = Infinity;
     this.site.ownPromotions().then(
       (found) => {
         this.promotions = found;
         onRead();
       },
       (error: unknown) => {
-        const delayMs = backoffDelayMs(this.failures++, FIRST_RETRY_MS, LONGEST_RETRY_MS);
+        this.failures++;
         this.error = messageOf(error);
-        this.dueMs = clock.monotonicMs() + (isUrgent ? FIRST_RETRY_MS : delayMs);
+        this.failedAtMs = clock.monotonicMs();
       },
     );
   }

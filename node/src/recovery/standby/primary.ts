@@ -22,7 +22,7 @@ export interface Primary {
   /** Resolves once the member's database has the entry. */
   stepDown(successor: NamedInstallation): Promise<void>;
   isArchived(): Promise<boolean>;
-  /** Whether another member of the cluster already serves clients. */
+  /** Whether the cluster already serves clients, so that this is only the restart of a member. */
   isServing(): Promise<boolean>;
 }
 
