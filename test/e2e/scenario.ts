@@ -29,6 +29,8 @@ export interface Options<Name> {
   readonly needsAdministrator?: boolean;
   /** It cordons, stops or reconfigures nodes, so it runs alone. */
   readonly disruptsNodes?: boolean;
+  /** It needs the whole machine. */
+  readonly runsAlone?: boolean;
   /** The name that the scenario's own commands give the cluster. */
   readonly release?: string;
 }
@@ -40,12 +42,13 @@ export function scenario<Name extends InstallerName>(
     all = [],
     needsAdministrator = false,
     disruptsNodes = false,
+    runsAlone = disruptsNodes,
     release,
   }: Options<Name>,
   story: (db: Store<ReturnType<(typeof INSTALLERS)[Name]>>) => Promise<void>,
 ): void {
   for (const name of isFullRun ? [...always, ...all] : always)
-    repeatableTest(`${title}, with ${name}`, { concurrent: !disruptsNodes }, async () => {
+    repeatableTest(`${title}, with ${name}`, { concurrent: !runsAlone }, async () => {
       await prepareCluster();
       // Argo CD's engine watches every kind of object.
       const namespace = await Namespace.create(name, needsAdministrator || name === 'argo');

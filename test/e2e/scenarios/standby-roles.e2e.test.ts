@@ -41,52 +41,57 @@ async function drill(east: Site, west: Site, change: typeof deploy): Promise<voi
   await untilFollows(west, east);
 }
 
-scenario('rehearse, move there and back, and roll back', { all: ['helm', 'pulumi'] }, (east) =>
-  withStandby(east, async (west) => {
-    const revisions = new Map<Store, Config[]>([
-      [east, [east.config]],
-      [west, [west.config]],
-    ]);
-    const change: typeof deploy = async (site, settings) => {
-      await deploy(site, settings);
-      revisions.get(site)!.push(site.config);
-    };
-    await change(east, { standby: following(west) });
-    await using client = await new TwoSiteClient(east).start();
-    client.timeoutMs = 20_000;
-    await drill(east, west, change);
-    assert.deepEqual(client.failures, []);
+scenario(
+  'rehearse, move there and back, and roll back',
+  { all: ['helm', 'pulumi'], runsAlone: true },
+  (east) =>
+    withStandby(east, async (west) => {
+      const revisions = new Map<Store, Config[]>([
+        [east, [east.config]],
+        [west, [west.config]],
+      ]);
+      const change: typeof deploy = async (site, settings) => {
+        await deploy(site, settings);
+        revisions.get(site)!.push(site.config);
+      };
+      await change(east, { standby: following(west) });
+      await using client = await new TwoSiteClient(east).start();
+      client.timeoutMs = 20_000;
+      await drill(east, west, change);
+      assert.deepEqual(client.failures, []);
 
-    await move(east, west, change);
-    assert.equal(await west.members.call((one) => one.get('drill')), undefined);
-    await untilFollows(east, west);
-    await move(west, east, change);
-    await untilFollows(west, east);
-    await client.assertWrites(east);
+      await move(east, west, change);
+      assert.equal(await west.members.call((one) => one.get('drill')), undefined);
+      await untilFollows(east, west);
+      await move(west, east, change);
+      await untilFollows(west, east);
+      await client.assertWrites(east);
 
-    client.failures.length = 0;
-    for (const site of [west, east]) {
-      const earlier = [...revisions.get(site)!.entries()].slice(0, -1);
-      for (const [index, config] of earlier.toReversed()) {
-        site.config = config;
-        await site.configure({});
-        const { installer } = site;
-        // Revision 1 has no trust bundle, without which the sites' clients differ.
-        if (installer instanceof Helm)
-          await installer.run('rollback', 'binnacle', `${index + 2}`, ...HELM_WAIT);
-        else await installer.deploy();
-        await client.assertWrites(east);
-        assert.match(await east.report('status'), /role +primary/);
-        print(`  ok   ${site.namespace.namespace}: rollback to ${JSON.stringify(config.standby)}`);
+      client.failures.length = 0;
+      for (const site of [west, east]) {
+        const earlier = [...revisions.get(site)!.entries()].slice(0, -1);
+        for (const [index, config] of earlier.toReversed()) {
+          site.config = config;
+          await site.configure({});
+          const { installer } = site;
+          // Revision 1 has no trust bundle, without which the sites' clients differ.
+          if (installer instanceof Helm)
+            await installer.run('rollback', 'binnacle', `${index + 2}`, ...HELM_WAIT);
+          else await installer.deploy();
+          await client.assertWrites(east);
+          assert.match(await east.report('status'), /role +primary/);
+          print(
+            `  ok   ${site.namespace.namespace}: rollback to ${JSON.stringify(config.standby)}`,
+          );
+        }
       }
-    }
-    await untilFollows(west, east);
-    await client.assertWrites(east);
-    assert.deepEqual(client.failures, []);
-  }),
+      await untilFollows(west, east);
+      await client.assertWrites(east);
+      assert.deepEqual(client.failures, []);
+    }),
 );
 
-scenario('upgrade a pair, and then move', { all: ['helm'] }, (east) =>
+scenario('upgrade a pair, and then move', { all: ['helm'], runsAlone: true }, (east) =>
   withSecondSite(east, async (west) => {
     for (const site of [east, west]) await site.useVersion(LAST_RELEASE);
     await Promise.all([east.install(), deploy(west, { standby: following(east) })]);
