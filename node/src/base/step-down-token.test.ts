@@ -13,9 +13,9 @@ test('a token names its standby, and is valid for one timeline and key', () => {
   expect(tokenProblem(WEST.name, ARCHIVE)).toContain('a name is not accepted');
 });
 
-test('no typing mistake gives a valid token', () => {
+test('no typing mistake gives a valid token', async () => {
   const typed = fc.string({ unit: fc.constantFrom(...'0123456789abcdef@-/ '), maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(TOKEN.length), fc.nat(3), typed, (at, removed, inserted) => {
       const mistyped = TOKEN.slice(0, at) + inserted + TOKEN.slice(at + removed);
       expect(tokenProblem(mistyped, ARCHIVE) === '').toBe(mistyped === TOKEN);

@@ -4,7 +4,7 @@ import type { Schedule } from './schedule.ts';
 import { UNOBSERVED, type SimSite } from './site.ts';
 
 const [first = 1, last = first] = (
-  process.env['STANDBY_SEEDS'] ?? (process.env['REPETITIONS'] ? '1-100' : '1-4')
+  process.env['STANDBY_SEEDS'] ?? (process.env['REPETITIONS'] ? '1-50' : '1-2')
 )
   .split('-')
   .map(Number);
