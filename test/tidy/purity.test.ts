@@ -216,6 +216,11 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it is the command that a person starts',
   },
   {
+    path: 'test/simulation/standby/operator.ts',
+    may: ['environment'],
+    because: 'it reads which schedules to run',
+  },
+  {
     path: 'test/simulation/mutants/test-file.ts',
     may: ['environment'],
     because: 'it passes the name of a mutant to the processes that run tests',

@@ -47,6 +47,8 @@ export function configNotes(paths: Paths, text: string, config: ClusterConfig, b
     notes.push('backup.startEmpty: has no effect on a cluster that exists');
   if (!hasStandby(config) && differs('standby.from', defaults))
     notes.push('standby.from: has no effect unless destination.kind is set');
+  if (config.standby.discardSuccessor !== '' && config.standby.promote === 'none')
+    notes.push('standby.discardSuccessor: has no effect unless standby.promote is set');
   if (tls.mode === 'mutual') return [...notes, ...certificateNotes(paths, config, before)];
   for (const key of ['tls.caLifetimeDays', 'tls.certificateLifetimeDays'])
     if (differs(key, defaults)) notes.push(`${key}: has no effect with tls.mode: plain`);

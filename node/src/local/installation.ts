@@ -1,6 +1,11 @@
 // The identity of a local cluster. It is stored next to the members' data, so a restore keeps it.
 import { randomBytes } from 'node:crypto';
-import { parseInstallation, type Installation } from '../base/index.ts';
+import {
+  installationText,
+  parseInstallation,
+  type Installation,
+  type NamedInstallation,
+} from '../base/index.ts';
 import { Problem } from '../terminal/problem.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { Paths } from './paths.ts';
@@ -26,3 +31,17 @@ export const installationIn = ({ standby }: ClusterState, id: string): Installat
   id,
   epoch: standby?.epoch ?? 0,
 });
+
+export interface InstalledCluster {
+  readonly state: ClusterState;
+  readonly installationId: string;
+  /** Members that start while this is set step down before they serve. */
+  replacedBy: NamedInstallation | undefined;
+}
+
+export function roleFlags({ state, installationId, replacedBy }: InstalledCluster): string[] {
+  const installation = `--installation=${installationText(installationIn(state, installationId))}`;
+  if (replacedBy === undefined) return [installation];
+  const { name, id } = replacedBy;
+  return [installation, `--replaced-by=${id === undefined ? name : `${name}@${id}`}`];
+}

@@ -1,7 +1,6 @@
 // Builds a member's command line from the cluster state.
 import { isIPv6 } from 'node:net';
 import { basename, dirname, join } from 'node:path';
-import { installationText } from '../base/index.ts';
 import { MAX_MEMBERS } from '../kubernetes/addresses.ts';
 import { readLogin } from '../kubernetes/login-secret.ts';
 import {
@@ -10,9 +9,7 @@ import {
   quotaBytes,
   type ClusterConfig,
 } from '../cluster-config/index.ts';
-import { installationIn } from './installation.ts';
 import { CLIENT } from './pki.ts';
-import type { PrimaryHost } from './primary.ts';
 import type { Paths } from './paths.ts';
 import type { ClusterState, MemberState } from './state.ts';
 import { combinedCaFile, trustedCaFile } from './trust-bundle.ts';
@@ -99,13 +96,6 @@ export function memberFlags(
     ...(state.tls === 'mutual' ? tlsFlags(paths, member.name) : []),
     ...settingFlags(paths, config, member.name),
   ];
-}
-
-export function roleFlags({ state, installationId, replacedBy }: PrimaryHost): string[] {
-  const installation = `--installation=${installationText(installationIn(state, installationId))}`;
-  if (replacedBy === undefined) return [installation];
-  const { name, id } = replacedBy;
-  return [installation, `--replaced-by=${id === undefined ? name : `${name}@${id}`}`];
 }
 
 /** Settings that can change after creation. Members restart to apply them. */

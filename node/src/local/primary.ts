@@ -1,22 +1,17 @@
 // The members of a local cluster, as the watch of a primary sees them. The start check runs before
 // their processes start.
-import type { NamedInstallation, StepDown } from '../base/index.ts';
+import type { StepDown } from '../base/index.ts';
 import { provenanceOf } from '../backup/archive/promotions.ts';
 import type { Primary, PrimaryFacts } from '../recovery/standby/primary.ts';
-import { installationIn } from './installation.ts';
+import { installationIn, type InstalledCluster } from './installation.ts';
 import type { MemberView, Observer } from './observer.ts';
 import type { Paths } from './paths.ts';
 import { readProgress } from './progress-file.ts';
-import type { ClusterState } from './state.ts';
 
-export interface PrimaryHost {
+export interface PrimaryHost extends InstalledCluster {
   readonly paths: Paths;
   readonly observer: Observer;
-  readonly state: ClusterState;
-  readonly installationId: string;
   readonly runsMembers: boolean;
-  /** Members that start while this is set step down before they serve. */
-  replacedBy: NamedInstallation | undefined;
   poll(withRates: boolean): Promise<MemberView[]>;
 }
 

@@ -138,9 +138,7 @@ async function run(args: StartArgs): Promise<RunningMember> {
   publish(member, clientUrls, () => stopping !== undefined)
     .then(async () => {
       startup.phase = 'admission';
-      if (config.replacedBy && stopping === undefined)
-        await stepDownAsSuperseded(member, config.replacedBy);
-      if (!((await extras.beforeServing?.(member)) ?? true)) return;
+      if (stopping !== undefined || !(await isAdmitted(member, extras))) return;
       await startup.port.close();
       if (stopping !== undefined) return;
       startup.phase = 'serving';
@@ -151,6 +149,12 @@ async function run(args: StartArgs): Promise<RunningMember> {
     })
     .catch(end.onFatal);
   return running;
+}
+
+async function isAdmitted(member: Member, { beforeServing }: StartExtras): Promise<boolean> {
+  const { replacedBy } = member.config;
+  if (replacedBy !== undefined) await stepDownAsSuperseded(member, replacedBy);
+  return (await beforeServing?.(member)) ?? true;
 }
 
 function announceReady({ logger, localId }: Member): Promise<void> {
