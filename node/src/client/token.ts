@@ -13,10 +13,17 @@ export type PlainCall = <Req, Res>(
   preferred: Endpoint | undefined,
 ) => Promise<Res>;
 
+/**
+ * Servers ignore a token while authentication is disabled, and reject this one afterwards. Without
+ * it, they would then take the caller for the user in its certificate.
+ */
+const NOT_LOGGED_IN = 'not-logged-in';
+
 export class TokenSource {
   readonly #user: string | undefined;
   readonly #password: string;
   readonly #fixed: string | undefined;
+  readonly #withoutAuth: string | undefined;
   readonly #call: PlainCall;
   /** The pending or completed fetch, shared by all calls. */
   #fetched: Promise<string | undefined> | undefined;
@@ -30,6 +37,8 @@ export class TokenSource {
     this.#fixed = options.token;
     this.#user = options.user;
     this.#password = options.password ?? '';
+    const { cert, certFile, load } = options.tls ?? {};
+    this.#withoutAuth = (cert ?? certFile ?? load) ? NOT_LOGGED_IN : undefined;
     this.#call = call;
   }
 
@@ -71,8 +80,7 @@ export class TokenSource {
       const response = await this.#call(authenticate, request, deadlineMs, preferred);
       return response.token;
     } catch (error) {
-      // Authentication may be enabled later. Until then, calls need no token.
-      if (isEtcdError(error, 'AuthNotEnabled')) return undefined;
+      if (isEtcdError(error, 'AuthNotEnabled')) return this.#withoutAuth;
       throw error;
     }
   }
