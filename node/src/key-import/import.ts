@@ -23,7 +23,7 @@ const MAX_NAMED = 200;
 
 export interface ImportOptions extends FileOptions {
   /**
-   * The preview's revision; keys written since then are left unchanged. 0 runs the preview, which
+   * The preview's revision; keys written or deleted since then are left unchanged. 0 runs the preview, which
    * writes nothing.
    */
   readonly revision: number;
@@ -110,8 +110,12 @@ class Import {
       .commit(this.#call);
     this.#revision ||= current.revision;
     const found = current.results.map((result) => ('kvs' in result ? result.kvs[0] : undefined));
-    const live = await this.#liveLeases(items.filter((_, i) => found[i] === undefined));
-    const outcomeOf = ({ value, lease }: Item, before: KeyValue | undefined): Change['outcome'] => {
+    const absent = items.filter((_, i) => found[i] === undefined);
+    const deleted = await this.#deletedSincePreview(absent, current.revision);
+    const live = await this.#liveLeases(absent);
+    const outcomeOf = (item: Item, before: KeyValue | undefined): Change['outcome'] => {
+      const { value, lease } = item;
+      if (deleted.has(item)) return 'changed';
       if (before === undefined)
         return lease === undefined ? 'new' : live.has(lease) ? 'leased' : 'expired';
       if (equalBytes(before.value, value)) return 'same';
@@ -120,6 +124,26 @@ class Import {
       return revision > 0 && before.modRevision > revision ? 'changed' : 'replaced';
     };
     return items.map((item, i) => ({ item, before: found[i], outcome: outcomeOf(item, found[i]) }));
+  }
+
+  async #deletedSincePreview(absent: readonly Item[], nowRevision: number): Promise<Set<Item>> {
+    const { revision } = this.#options;
+    const isOnlyWriter = nowRevision - revision === this.#ownRevisions.size;
+    if (revision === 0 || absent.length === 0 || isOnlyWriter) return new Set();
+    const gets = absent.map(({ key }) => op.get(key, { revision, keysOnly: true }));
+    const { results } = await this.#client
+      .txn()
+      .thenDo(...gets)
+      .commit(this.#call)
+      .catch((error: unknown) => {
+        if (!isEtcdError(error, 'Compacted')) throw error;
+        throw new ImportError(
+          'conflict',
+          'The revision of the preview has been compacted, so it is unknown which keys have been deleted since.',
+          `The keys before ${placeText(absent[0]!.place)} may have been imported. Import the file again for the rest.`,
+        );
+      });
+    return new Set(absent.filter((_, i) => results[i]!.kvs.length > 0));
   }
 
   async #liveLeases(items: readonly Item[]): Promise<Set<bigint>> {
