@@ -72,8 +72,10 @@ browserTest('Leases tells locks from other keys, and follows a revocation', asyn
   await page.click('Revoke', 'dialog');
   await page.sees('62 keys were deleted.');
   await page.sees(`${second} (holder)`);
+  await join('zone');
   await client.leases.revoke(waiter);
   await page.misses(second!);
+  await page.sees(/nested\/\w+ \(an older key[^]*lease \w+ \(waiting\)$/, card('zone/'));
 });
 
 browserTest('Usage finds the largest key, and every row can be opened', async () => {

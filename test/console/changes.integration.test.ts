@@ -1,5 +1,8 @@
 // A change applies to what is on the screen, and says how many keys it changed.
+import * as fs from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'vitest';
+import { scratchDirectory } from '../support/paths.ts';
 import { browserTest, putMany, startMember } from './support/fixture.ts';
 
 browserTest('a write that the page has not shown is not deleted', async () => {
@@ -51,6 +54,8 @@ browserTest('a deletion that is stopped reports exactly what it has deleted', as
   await page.click('Delete …');
   await page.click('Delete', 'dialog');
   await page.sees(/00 keys deleted …/, 'dialog');
+  const leave = `!dispatchEvent(new Event('beforeunload', { cancelable: true }))`;
+  expect(await page.tab.evaluate(leave)).toBe(true);
   await page.click('Stop', 'dialog');
   await page.sees('Stopped.', 'dialog');
   const deleted = 100_000 - (await client.count('app/', { prefix: true }));
@@ -117,3 +122,50 @@ browserTest('the tree follows other clients, and keeps focus, selection and posi
   await page.click('Show all keys');
   await page.sees(/a\s+m\//, '[role=tree]');
 });
+
+browserTest('neither a double click nor a second new key gets past a question', async () => {
+  const { client, open } = await startMember();
+  await client.put('key', '{"a":1}');
+  const page = await open('#keys/key');
+  await page.click('Edit');
+  await page.field('Value').fill('{"a":');
+  // The warning moves the button, but not on every screen.
+  for (const detail of [1, 2]) {
+    await page.tab.locator('.editor .primary').dispatchEvent('click', { detail });
+    await page.sees('Save anyway');
+  }
+  for (const name of ['first', 'second']) {
+    await page.click('New key');
+    await page.click('Discard', 'dialog');
+    await expect.poll(() => page.field('Key name').inputValue()).toBe('');
+    await page.field('Key name').fill(name);
+  }
+  await page.click('New key');
+  await page.sees('Discard your changes?');
+  expect((await client.get('key'))?.text()).toBe('{"a":1}');
+});
+
+browserTest(
+  'a search stays in the prefix, and long names and edited files are handled',
+  async () => {
+    const { client, open } = await startMember();
+    const long = `${'x'.repeat(20_000)}/`;
+    for (const key of ['a/one', 'b/one', `${long}one`]) await client.put(key, '');
+    const page = await open();
+    for (const prefix of ['a/', long]) {
+      await page.search('Key prefix', prefix);
+      await page.search('Key contains', 'one');
+      await page.sees('1 found in 1 key');
+    }
+
+    const file = join(scratchDirectory('import'), 'keys.ndjson');
+    fs.writeFileSync(file, '{"key":"new","value":"previewed"}\n');
+    await page.upload('Import …', file);
+    await page.sees('1 new', 'dialog');
+    fs.writeFileSync(file, '{"key":"new","value":"edited"}\n');
+    fs.utimesSync(file, 1, 1);
+    await page.click('Import', 'dialog');
+    await page.sees('The file has changed', 'dialog');
+    expect(await client.get('new')).toBeUndefined();
+  },
+);

@@ -61,11 +61,20 @@ export class ClusterReads {
    * report.
    */
   async #probeQuorum(): Promise<void> {
-    const failureOf = (serializable: boolean): Promise<unknown> =>
-      this.client.cluster.list({ serializable, timeoutMs: QUORUM_TIMEOUT_MS }).then(
+    const { cluster, endpoints } = this.client;
+    // One member that hangs proves nothing about the others.
+    const failureOf = (serializable: boolean): Promise<unknown> => {
+      const ask = (endpoint: string) =>
+        cluster
+          .list({ endpoint, serializable, timeoutMs: QUORUM_TIMEOUT_MS })
+          .catch((error: unknown) => {
+            if (isWithoutQuorum(error)) throw error;
+          });
+      return Promise.any(endpoints.map(ask)).then(
         () => undefined,
-        (error: unknown) => (isWithoutQuorum(error) ? error : undefined),
+        ({ errors }: AggregateError): unknown => errors[0],
       );
+    };
     const isLost = (await failureOf(false)) !== undefined;
     this.#failure = isLost ? await failureOf(true) : undefined;
     this.#isLost = isLost;

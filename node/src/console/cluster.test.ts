@@ -1,10 +1,12 @@
 // The console's queries against a real member.
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { Client, op } from '../client/index.ts';
+import { freePortRange } from '../platform/testing/ports.ts';
 import { TestServer } from '../testing/index.ts';
 import { ClusterReads } from './cluster-reads.ts';
 import { differenceOf, earlierVersions, versionsOf } from './history.ts';
 import { importKeys } from './import.ts';
+import { leasesOf } from './leases.ts';
 import type { Versions } from './messages.ts';
 import { exportEntries } from './selection.ts';
 import { levelOf } from './tree.ts';
@@ -125,6 +127,48 @@ test('an export can be imported, skipping keys that another client has written s
   expect((await run(revision)).changed).toEqual(['trip/text']);
   expect((await client.get('trip/bytes'))?.value).toEqual(Buffer.from([0, 255]));
   expect((await client.get('trip/text'))?.text()).toBe('by somebody else');
+});
+
+test('an import does not bring back a key that was deleted after its preview', async () => {
+  const run = async (revision: number) => {
+    const file = (async function* () {
+      for (const key of ['gone/old', 'gone/new'])
+        yield Buffer.from(`{"key":"${key}","value":"v"}\n`);
+    })();
+    return (await allOf(importKeys(client, { file, revision }, signal))).at(-1)!;
+  };
+  await client.put('gone/old', 'other');
+  const { revision } = await run(0);
+  await client.delete('gone/old');
+  expect(await run(revision)).toMatchObject({ changed: ['gone/old'], added: 1 });
+  await client.compact((await client.put('other', '')).revision);
+  await expect(run(revision)).rejects.toThrow('has been compacted');
+  expect(await client.get('gone/old')).toBeUndefined();
+});
+
+test('a lock waits for an older key of a nested name', async () => {
+  const keys: string[] = [];
+  for (const name of ['/jobs/backup', '/jobs']) {
+    const { id: lease } = await client.leases.grant(600);
+    keys.push(`${name}/${lease.toString(16)}`);
+    await client.put(keys.at(-1)!, '', { lease });
+  }
+  const { queues } = await leasesOf(client, undefined, signal);
+  expect(queues.map(({ name, entries }) => [name, entries.map(({ key }) => key)])).toEqual([
+    ['/jobs/', keys],
+    ['/jobs/backup/', keys.slice(0, 1)],
+  ]);
+});
+
+test('a member that does not respond is not a lost quorum', async () => {
+  const endpoint = `http://127.0.0.1:${await freePortRange(1)}`;
+  using both = new Client({ endpoints: [endpoint, server.endpoint] });
+  const list = vi.spyOn(both.cluster, 'list');
+  // The client keeps choosing it, as it does with a member that hangs.
+  list.mockImplementation((options) =>
+    client.cluster.list.call(both.cluster, { endpoint, ...options }),
+  );
+  expect(await new ClusterReads(both).view()).toMatchObject({ isStale: false });
 });
 
 test('an invalid file is rejected with its first bad line', async () => {

@@ -40,7 +40,8 @@ export async function leasesOf(
   };
   await Promise.all(Array.from({ length: CONCURRENCY }, work));
   const queues = await queuesOf(client, queued, signal);
-  return { leases, unread, queues: queues.slice(0, MAX_NAMED), queueCount: queues.length };
+  const shown = queues.slice(0, MAX_NAMED).map((queue) => withOlderKey(client, queue, signal));
+  return { leases, unread, queues: await Promise.all(shown), queueCount: queues.length };
 }
 
 /** Returns undefined if the lease has expired. */
@@ -77,13 +78,27 @@ async function queuesOf(client: Client, keys: KeyText[], signal: AbortSignal): P
     name: queueName(keyText(kvs[0]!.key)),
     isLock: kvs[0]!.value.length === 0,
     count: kvs.length,
-    entries: kvs.slice(0, MAX_NAMED).map(({ key, value, lease }) => ({
-      key: keyText(key),
-      lease: formatId(lease),
-      value: keyText(value.subarray(0, 200)),
-    })),
+    entries: kvs.slice(0, MAX_NAMED).map(entryOf),
   }));
   return queues.sort((a, b) => b.count - a.count || (a.name < b.name ? -1 : 1));
+}
+
+const entryOf = ({ key, value, lease }: KeyValue): Queue['entries'][number] => ({
+  key: keyText(key),
+  lease: formatId(lease),
+  value: keyText(value.subarray(0, 200)),
+});
+
+/** A lock waits for every older key under its name, such as that of a lock with a longer name. */
+async function withOlderKey(client: Client, queue: Queue, signal: AbortSignal): Promise<Queue> {
+  if (!queue.isLock) return queue;
+  const query = { prefix: true, sort: { by: 'create' }, limit: 1, keysOnly: true, signal } as const;
+  const result = await client.range(keyBytes(queue.name), query).catch((error: unknown) => {
+    if (!isEtcdError(error, 'PermissionDenied')) throw error;
+  });
+  const [oldest] = result?.kvs.map(entryOf) ?? [];
+  if (oldest === undefined || queue.entries.some(({ key }) => key === oldest.key)) return queue;
+  return { ...queue, count: queue.count + 1, entries: [oldest, ...queue.entries] };
 }
 
 /** @throws RequestError if the lease has expired */

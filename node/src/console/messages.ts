@@ -227,7 +227,7 @@ export interface Queue {
   /** Keys with values are an election or a service registry, which look the same. */
   readonly isLock: boolean;
   readonly count: number;
-  /** Oldest first. */
+  /** Oldest first. In a lock, the first can be any key under its name. */
   readonly entries: readonly { key: KeyText; lease: string; value: KeyText }[];
 }
 

@@ -17,6 +17,8 @@ import { problemOf } from './problems.ts';
 import { ROUTES, type Context } from './routes.ts';
 
 const HOST = '127.0.0.1';
+/** A call's parameters, with the names of keys, are in its URL. Chromium sends up to 2 MiB. */
+const MAX_HEADER_BYTES = 4 * 1024 * 1024;
 const STATUS = { rights: 403, quorum: 503, changed: 409, request: 400, other: 500 } as const;
 
 export interface Console {
@@ -30,7 +32,7 @@ export async function startConsole(options: ConsoleOptions): Promise<Console> {
   const deps = { ...options, reads: new ClusterReads(options.client), jobs: new Jobs() };
   const token = randomBytes(18).toString('base64url');
   let address: Address = { host: '', token };
-  const server = http.createServer((request, response) => {
+  const server = http.createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
     handle(request, response, address, deps).catch((error: unknown) => {
       if (!response.headersSent) response.writeHead(500);
       response.end(error instanceof Error ? error.message : '');

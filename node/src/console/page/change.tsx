@@ -2,7 +2,7 @@
 import { useMutation, useQuery } from '@tanstack/preact-query';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { ChangeReport, JobResult } from '../messages.ts';
+import type { ChangeReport, JobResult, Problem } from '../messages.ts';
 import { call, problemOf } from './calls.ts';
 import { announce, closeDialog, Dialog } from './dialog.tsx';
 import { ProblemBox } from './freshness.tsx';
@@ -16,22 +16,51 @@ export interface JobRequest {
   readonly body?: BodyInit;
 }
 
-/** The page's side of jobs.ts. */
+const FILE_CHANGED: Problem = {
+  kind: 'changed',
+  message: 'The file has changed since it was chosen.',
+  advice: 'Choose it again.',
+};
+
+/** A browser reports such a file as it does a lost connection. */
+const isUnreadable = async (body: BodyInit): Promise<boolean> =>
+  body instanceof File &&
+  (await body
+    .slice(0, 1)
+    .text()
+    .then(
+      () => false,
+      () => true,
+    ));
+
+const CHANGE = { mutationKey: ['change'] };
+
+/** Leaving the page would stop such a change halfway. */
+export const isChanging = (): boolean => queryClient.isMutating(CHANGE) > 0;
+
+/**
+ * The page's side of jobs.ts.
+ * @param onEnd set for a change, but not for a preview
+ */
 function useJob<Report>(name: string, onEnd?: (result: JobResult<Report>) => unknown) {
   const [job] = useState(() => crypto.randomUUID());
   const polling = read<Partial<JobResult<Report>>>('progress', { job }, PROGRESS_MS);
   const mutationFn = async ({ parameters, body = '' }: JobRequest): Promise<JobResult<Report>> => {
     const result = await call<JobResult<Report>>(name, { ...parameters, job }, { body }).catch(
-      (error: unknown) => ({
+      async (error: unknown) => ({
         report: queryClient.getQueryData<JobResult<Report>>(polling.queryKey)?.report,
         isStopped: false,
-        failure: problemOf(error),
+        failure: (await isUnreadable(body)) ? FILE_CHANGED : problemOf(error),
       }),
     );
     onEnd?.(result);
     return result;
   };
-  const { mutate, isPending, data: result } = useMutation({ mutationFn }, queryClient);
+  const {
+    mutate,
+    isPending,
+    data: result,
+  } = useMutation({ mutationFn, ...(onEnd && CHANGE) }, queryClient);
   const progress = useQuery({ ...polling, enabled: isPending }, queryClient);
   return {
     start: mutate,

@@ -88,10 +88,10 @@ export function Editor({ edited, current, onClose }: EditorProps) {
 
   const saveOver = (revision: number): void =>
     draft.ifValid((body) => change.start({ parameters: { key, expected: revision }, body }));
+  const save = (): void => void (change.isRunning || saveOver(expected));
   const cancel = (): void => afterDiscarding(() => onClose());
   const press = (event: KeyboardEvent): void => {
-    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey) && !change.isRunning)
-      saveOver(expected);
+    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey) && !event.repeat) save();
     if (event.key !== 'Escape' || event.isComposing) return;
     // The same key press must not also close the panel, or the dialog that it opens.
     event.stopPropagation();
@@ -126,7 +126,12 @@ export function Editor({ edited, current, onClose }: EditorProps) {
           onChange={draft.convert}
         />
         <button onClick={cancel}>Cancel</button>
-        <button class="primary" disabled={change.isRunning} onClick={() => saveOver(expected)}>
+        {/* The second click of a double click must not confirm the first one's warning. */}
+        <button
+          class="primary"
+          disabled={change.isRunning}
+          onClick={({ detail }) => detail < 2 && save()}
+        >
           {draft.isWarned ? 'Save anyway' : 'Save'}
         </button>
       </div>

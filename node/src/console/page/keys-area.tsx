@@ -26,6 +26,8 @@ export function KeysArea({ argument: chosen }: { argument: KeyText }) {
   const [search, setSearch] = useState<Search>();
   const [selected, setSelected] = useState<ReadonlyMap<string, Entry>>(new Map());
   const [isCreating, setCreating] = useState(false);
+  // Each new key gets an editor of its own.
+  const [draft, setDraft] = useState(0);
   useEffect(() => {
     setCreating(false);
     if (chosen === '') document.querySelector<HTMLElement>('.results:not([hidden]) .list')?.focus();
@@ -36,6 +38,10 @@ export function KeysArea({ argument: chosen }: { argument: KeyText }) {
       setCreating(false);
       go('keys', key);
     });
+  const create = (): void => {
+    setDraft(draft + 1);
+    setCreating(true);
+  };
   const showTree = (prefix: KeyText): void => {
     setSearch(undefined);
     setRoot(prefix);
@@ -44,7 +50,7 @@ export function KeysArea({ argument: chosen }: { argument: KeyText }) {
   const submit = (mode: Mode, text: KeyText): void => {
     if (text === '' || mode === 'start') showTree(text);
     else if (mode === 'name') openKey(text);
-    else setSearch({ where: mode, text, folder, submittedMs: Date.now() });
+    else setSearch({ where: mode, text, root, folder, submittedMs: Date.now() });
   };
   const select = (entry: Entry): void => {
     const next = new Map(selected);
@@ -63,7 +69,7 @@ export function KeysArea({ argument: chosen }: { argument: KeyText }) {
         <SelectionBar
           entries={[...selected.values()]}
           onClear={() => setSelected(new Map())}
-          onNew={() => afterDiscarding(() => setCreating(true))}
+          onNew={() => afterDiscarding(create)}
         />
         {search && (
           <SearchResults
@@ -83,7 +89,7 @@ export function KeysArea({ argument: chosen }: { argument: KeyText }) {
           <KeyTree key={root} root={root} chosen={chosen} selected={selected} {...handlers} />
         </div>
       </section>
-      {isCreating && <NewKeyPanel onClose={(saved) => openKey(saved ?? chosen)} />}
+      {isCreating && <NewKeyPanel key={draft} onClose={(saved) => openKey(saved ?? chosen)} />}
       {!isCreating && chosen !== '' && <KeyPanel key={chosen} name={chosen} />}
     </>
   );

@@ -62,12 +62,18 @@ function QueueCard({ name, isLock, count, entries }: Queue) {
       </h3>
       {!isLock && <p class="hint">An election, in which the first leads, or a service registry.</p>}
       <ol>
-        {entries.map(({ key, lease, value }, i) => (
-          <li key={key}>
-            <KeyLink name={key} text={isLock ? `lease ${lease}` : keyLabel(value)} />
-            {isLock && (i === 0 ? ' (holder)' : ' (waiting)')}
-          </li>
-        ))}
+        {entries.map(({ key, lease, value }, i) =>
+          key === name + lease ? (
+            <li key={key}>
+              <KeyLink name={key} text={isLock ? `lease ${lease}` : keyLabel(value)} />
+              {isLock && (i === 0 ? ' (holder)' : ' (waiting)')}
+            </li>
+          ) : (
+            <li key={key}>
+              <KeyLink name={key} /> (an older key that blocks this lock)
+            </li>
+          ),
+        )}
       </ol>
       {count > entries.length && <p>and {countText(count - entries.length)} more</p>}
     </article>

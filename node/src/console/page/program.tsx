@@ -3,6 +3,7 @@ import { render } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { About } from '../messages.ts';
 import { problemOf } from './calls.ts';
+import { isChanging } from './change.tsx';
 import { afterDiscarding, Dialog, showDialog, unsaved } from './dialog.tsx';
 import { ProblemBox } from './freshness.tsx';
 import { HealthArea } from './health-area.tsx';
@@ -126,7 +127,7 @@ function Identity({ endpoints, user, isWritable }: About) {
 }
 
 window.onbeforeunload = (event) => {
-  if (unsaved.discard !== undefined) event.preventDefault();
+  if (unsaved.discard !== undefined || isChanging()) event.preventDefault();
 };
 
 window.onkeydown = (event) => {

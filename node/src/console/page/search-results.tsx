@@ -9,6 +9,8 @@ import { VirtualList } from './virtual-list.tsx';
 export interface Search {
   readonly text: KeyText;
   readonly where: 'key' | 'value';
+  /** The prefix that the tree shows. The search starts there. */
+  readonly root: KeyText;
   /** The search can be restricted to it. */
   readonly folder: KeyText;
   readonly submittedMs: number;
@@ -38,7 +40,7 @@ const searching = (search: Search, prefix: KeyText) =>
   );
 
 export function SearchResults({ search, onKey, onClose }: ResultsProps) {
-  const [prefix, setPrefix] = useState('');
+  const [prefix, setPrefix] = useState(search.root);
   const options = searching(search, prefix);
   const query = useRead(options);
   const { hits, looked = 0, left = 0, next, isRestricted } = query.data ?? {};
@@ -57,7 +59,7 @@ export function SearchResults({ search, onKey, onClose }: ResultsProps) {
         )}
         {folder !== '' && (
           <button class="chip" onClick={() => setPrefix(prefix === '' ? search.folder : '')}>
-            {prefix === '' ? `Only in ${folder}` : `In ${folder} ✕`}
+            {prefix === '' ? `Only in ${folder}` : `In ${keyLabel(prefix)} ✕`}
           </button>
         )}
         {query.isFetching && (

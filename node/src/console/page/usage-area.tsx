@@ -60,8 +60,8 @@ function Reported({ onPart }: { onPart: (part: Part) => void }) {
       <Freshness of={[query]} />
       {reported && (
         <UsageView prefix="" {...reported} isReported onOpen={open}>
-          Reported by the members. Size counts current keys and values, and History their earlier
-          revisions.
+          Reported by the members. Size counts current keys and values with about 27 bytes of
+          metadata each, and History their earlier revisions.
           {!reported.hasRates && ' Writes and reads are totals since the members started.'}
           {reported.unreachable > 0 &&
             ` The reads and watchers of ${counted(reported.unreachable, 'member')} are missing.`}
