@@ -101,9 +101,10 @@ export class ControlLoop {
         seen = `${id} ${basis.request}`;
         return task.step({ kit, isNew, reissue });
       });
-      this.board.record(type, basis, outcome, deps.now());
+      // The previous outcome keeps its basis, so it does not count for a later change or request.
+      if (outcome !== undefined) this.board.record(type, basis, outcome, deps.now());
       this.publisher.wake();
-      if (outcome.hasActed === true) {
+      if (outcome?.hasActed === true) {
         this.changes++;
         this.wakeTasks();
       } else {

@@ -77,6 +77,18 @@ it('applies a change and its revert, and repairs a deletion', async () => {
   await soon(() => read('secrets', 'peer-tls', 'tls.crt') && status());
 });
 
+it('keeps a conflict out of the status', async () => {
+  const printed: string[] = [];
+  start('first', (line) => printed.push(line));
+  await soon(() => status()?.observedRequest);
+  const replace = vi.spyOn(api, 'replace');
+  server.fail({ status: 409, reason: 'Conflict', method: 'POST', times: 1 });
+  server.remove(`${CORE}/secrets`, 'binnacle-peer-tls');
+  await soon(() => read('secrets', 'peer-tls', 'tls.crt'));
+  expect(printed).toContainEqual(expect.stringMatching(/^certificates: retrying.*Conflict/));
+  expect(JSON.stringify(replace.mock.calls)).not.toContain('retrying');
+});
+
 it('does not return to the configuration that it started with', async () => {
   configure(testKit({ mode: 'server' }));
   start('first');

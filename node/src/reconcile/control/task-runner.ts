@@ -30,11 +30,17 @@ const MAX_CHANGES_IN_A_ROW = 100;
 
 type Deps = Pick<TaskDeps, 'now' | 'print' | 'emitEvent'>;
 
+/** No response, a conflict, throttling or a server error. */
+const isTransient = (error: unknown): boolean =>
+  isKubernetesError(error) && ([0, 409, 429].includes(error.status) || error.status >= 500);
+
 export class TaskRunner {
   private readonly type: ConditionType;
   private readonly deps: Deps;
   private readonly graceMs: number;
   private readonly errors: WaitTimer;
+  /** The outcome of the last step that finished. */
+  private lastKnown: Outcome | undefined;
   private changesInARow = 0;
   private shown: string[] = [];
   private reportedMs = -Infinity;
@@ -46,16 +52,20 @@ export class TaskRunner {
     this.errors = new WaitTimer(deps.now);
   }
 
-  /** Never rejects. */
-  async attempt(step: () => Promise<Outcome>): Promise<Outcome> {
+  /**
+   * Never rejects.
+   * @returns undefined after a transient error, which shows nothing about the cluster
+   */
+  async attempt(step: () => Promise<Outcome>): Promise<Outcome | undefined> {
     let outcome: Outcome;
     try {
-      outcome = await step();
+      outcome = this.lastKnown = await step();
       this.errors.reset();
     } catch (error) {
-      const isConflict = isKubernetesError(error) && error.status === 409;
-      if (this.errors.elapsedMs('') > this.graceMs) outcome = failed(messageOf(error));
-      else outcome = progressing(`retrying: ${isConflict ? error.operation : messageOf(error)}`);
+      const persists = this.errors.elapsedMs('') > this.graceMs;
+      outcome = persists ? failed(messageOf(error)) : progressing(`retrying: ${messageOf(error)}`);
+      if (!persists && isTransient(error)) return void this.log([outcome.message]);
+      if (isKubernetesError(error)) outcome = this.withLastKnown(outcome);
     }
     this.changesInARow = outcome.hasActed === true ? this.changesInARow + 1 : 0;
     if (this.changesInARow > MAX_CHANGES_IN_A_ROW)
@@ -66,13 +76,23 @@ export class TaskRunner {
     return outcome;
   }
 
-  private async report(outcome: Outcome): Promise<void> {
-    const { now, print, emitEvent } = this.deps;
-    const { message, notices = [], outdatedClients = [] } = outcome;
-    const lines = [message, ...notices, ...outdatedClients];
+  private withLastKnown({ reason, message }: Outcome): Outcome {
+    if (this.lastKnown === undefined) return { reason, message };
+    const { message: state, notices, outdatedClients } = this.lastKnown;
+    return { reason, message: `${message}; last known state: ${state}`, notices, outdatedClients };
+  }
+
+  private log(lines: string[]): void {
     for (const line of lines)
-      if (!this.shown.includes(line)) print(printable(`${this.type.toLowerCase()}: ${line}`));
+      if (!this.shown.includes(line))
+        this.deps.print(printable(`${this.type.toLowerCase()}: ${line}`));
     this.shown = lines;
+  }
+
+  private async report(outcome: Outcome): Promise<void> {
+    const { now, emitEvent } = this.deps;
+    const { message, notices = [], outdatedClients = [] } = outcome;
+    this.log([message, ...notices, ...outdatedClients]);
     const nowMs = now().getTime();
     // The backup job reports its own failures.
     if (!needsAttention(outcome) || this.type === 'Backups') this.reportedMs = -Infinity;
@@ -83,8 +103,13 @@ export class TaskRunner {
   }
 }
 
-export async function untilDue(task: Task, outcome: Outcome, wakeup: Wakeup): Promise<void> {
-  if (outcome.reason === 'Progressing') return void (await wakeup.wait(POLL_MS));
+export async function untilDue(
+  task: Task,
+  outcome: Outcome | undefined,
+  wakeup: Wakeup,
+): Promise<void> {
+  if (outcome === undefined || outcome.reason === 'Progressing')
+    return void (await wakeup.wait(POLL_MS));
   if (needsAttention(outcome)) return void (await wakeup.wait(SLOW_POLL_MS));
   const isOpen = outcome.reason === 'Deferred' || outcome.outdatedClients !== undefined;
   const limitMs = isOpen ? DEFERRED_POLL_MS : RESYNC_MS;
