@@ -81,7 +81,7 @@ test('members, certificates and the last verified backup', () => {
   ! zone zone-a runs 3 of 3 members (binnacle-0, binnacle-1, binnacle-2): if it fails, the cluster loses quorum
     → make sure that nodes in three zones have free capacity, then raise storage.generation to move the members and their volumes
   TLS         mutual · certificates expire 2027-11-21 (365 days), renewed automatically
-  config      applied · as of 40 seconds ago
+  config      applied
   backup      verified: b1, 60 minutes ago, revision 1,200, 1 key, 30 kB · 4 in /backup`);
 });
 
@@ -115,7 +115,7 @@ test.each<[Partial<StatusModel>, RegExp]>([
   [{ backup: { lastWarning: 'not deleted' } }, /the last run: not deleted/],
   [
     { reconciler: { status: testStatus({ Volumes: ['Failed', 'too small'] }), stale: undefined } },
-    /not applied yet · as of .* ago\n +volumes: too small/,
+    /not applied yet\n +volumes: too small/,
   ],
   [{ reconciler: { status: testStatus(), stale: 'it is down' } }, /config +unknown: it is down/],
   [

@@ -9,7 +9,6 @@ import {
 } from '../kubernetes/index.ts';
 import { paint } from '../terminal/paint.ts';
 import { ageText } from '../base/index.ts';
-import { asOfText } from '../status/reconciler.ts';
 import { alignedLines } from '../terminal/table.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
 import { MEMBERS_CHANGED, type ReconcilerState } from './reconciler-state.ts';
@@ -93,7 +92,7 @@ function upkeepLines(model: StatusModel, now: Date): Line[] {
   for (const { what, advice } of placementRisks(members.filter(({ role }) => role !== 'learner')))
     lines.push([`! ${what}`, 'yellow'], [`  → ${advice}`]);
   lines.push(...roleLines(model), tlsLine(model, now));
-  if (reconciler !== undefined) lines.push(...reconcilerLines(reconciler, members, now));
+  if (reconciler !== undefined) lines.push(...reconcilerLines(reconciler, members));
   for (const { state, summary } of clients)
     lines.push([`client      ${summary}`, state === 'ready' ? undefined : 'red']);
   lines.push(...backupLines(model, now));
@@ -112,7 +111,6 @@ function upkeepLines(model: StatusModel, now: Date): Line[] {
 function reconcilerLines(
   { status, stale }: ReconcilerState,
   members: readonly MemberRow[],
-  now: Date,
 ): Line[] {
   if (stale !== undefined) return [[`config      unknown: ${stale}`, 'red']];
   const open = (status?.conditions ?? []).filter(({ reason }) => reason !== 'UpToDate');
@@ -129,8 +127,7 @@ function reconcilerLines(
   // Kubernetes keeps a pod Ready for a while after its member has stopped responding.
   if (isApplied && members.some(({ state }) => state === 'unreachable'))
     return [[`config      unknown: ${MEMBERS_CHANGED}`, 'red'], ...details];
-  const age = status === undefined ? '' : ` · ${asOfText(status, now.getTime())}`;
-  return [[`config      ${isApplied ? 'applied' : 'not applied yet'}${age}`], ...details];
+  return [[`config      ${isApplied ? 'applied' : 'not applied yet'}`], ...details];
 }
 
 function tlsLine(model: StatusModel, now: Date): Line {

@@ -11,9 +11,9 @@ const found = (text: string, nowMs = probedMs) =>
   );
 
 test('progress is a note, and a failure a warning', () => {
-  expect(found(JSON.stringify(status), probedMs + 40_000)).toEqual([
-    'note rollout: 1 of 3 (as of 40 seconds ago)',
-    'warning volumes: too small (as of 40 seconds ago)',
+  expect(found(JSON.stringify(status), probedMs + 3 * 60_000)).toEqual([
+    'note rollout: 1 of 3',
+    'warning volumes: too small',
   ]);
 });
 

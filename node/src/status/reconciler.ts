@@ -21,7 +21,8 @@ import type { Finding } from './finding.ts';
 const API_TIMEOUT_MS = 3_000;
 
 /**
- * Why the conditions cannot be relied on, or undefined if they can.
+ * Why the conditions cannot be relied on, or undefined if they can. A lower age means nothing: the
+ * reconciler follows changes through watches, and repeats an idle check only every few minutes.
  * @param configuration the ID of the deployed configuration, if it is known
  */
 export function staleness(
@@ -37,10 +38,6 @@ export function staleness(
   if (status.observedConfiguration === configuration) return undefined;
   return 'the reconciler has not seen the current configuration';
 }
-
-/** The conditions are older than what is read from the members, and can disagree with it. */
-export const asOfText = (status: ReconcilerStatus, nowMs: number): string =>
-  `as of ${ageText(statusAgeMs(status, nowMs))} ago`;
 
 /** @param kubectl the command prefix for hints, such as `kubectl -n db` */
 export function reconcilerFindings(
@@ -64,7 +61,7 @@ export function reconcilerFindings(
       advice: 'nothing, if that is done or not needed',
     }));
   const open = conditions.flatMap((condition): Finding | [] => {
-    const what = `${conditionLine(condition)} (${asOfText(status, nowMs)})`;
+    const what = conditionLine(condition);
     if (needsAttention(condition))
       return { severity: 'warning', what, advice: 'fix that cause; the reconciler keeps trying' };
     if (!isInProgress(condition)) return [];
