@@ -20,7 +20,6 @@ const FLAGS: readonly FlagSpec[] = [
   ),
   intFlag('port', '0', 'Port to listen on at 127.0.0.1. 0 selects a free port.'),
   BACKUP_STATUS_FILE,
-  { ...boolFlag('until-input-ends', 'Exit when standard input is closed.'), isHidden: true },
 ];
 
 export const CONSOLE = soleCommand({
@@ -54,7 +53,7 @@ async function serve(flags: Flags): Promise<void> {
     usage: usageOf(members),
     examine: async () => {
       const seen = await observeCluster(flags, false);
-      return healthOf(seen, (await findingsOf(flags, seen)).findings);
+      return healthOf(seen, await findingsOf(flags, seen));
     },
     compare: async () => comparisonOf(await observeCluster(flags, true)),
   });
@@ -62,9 +61,7 @@ async function serve(flags: Flags): Promise<void> {
     `Binnacle console: ${console.url}\n` +
       `${isWritable ? 'Changes are allowed.' : 'Read-only; use --write to allow changes.'} Press Ctrl-C to stop.\n`,
   );
-  const ends = [once(process, 'SIGINT'), once(process, 'SIGTERM')];
-  if (flags.bool('until-input-ends')) ends.push(once(process.stdin.resume(), 'end'));
-  await Promise.race(ends);
+  await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
   await console.close();
   client.close();
   members.close();

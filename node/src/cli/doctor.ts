@@ -1,4 +1,5 @@
 // `binnacle doctor`: diagnoses a cluster and suggests fixes. It is read-only.
+import { readFileSync } from 'node:fs';
 import { printableLines } from '../base/index.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { JSON_OUT, formatOf } from '../terminal/output.ts';
@@ -10,7 +11,8 @@ import type { StatusCondition } from '../kubernetes/reconciler-status.ts';
 import { workingDirectory } from '../platform/process/invocation.ts';
 import { TLS_DIR_VARIABLE } from './ctl/pod-access.ts';
 import { clientFindings, clientStatuses } from '../status/clients.ts';
-import type { Observation } from '../status/observation.ts';
+import { clusterState, stateNote } from '../status/cluster-state.ts';
+import type { Additions, Observation } from '../status/observation.ts';
 import { diagnose } from '../status/diagnose.ts';
 import { memberNotes } from '../status/member-notes.ts';
 import { migrationLine, migrationNotes, observeMigration } from './doctor/migration.ts';
@@ -34,6 +36,7 @@ const FLAGS: readonly FlagSpec[] = [
     "Skip the comparison of the members' data, which reads each member's whole database.",
   ),
   BACKUP_STATUS_FILE,
+  { ...textFlag('additions-file', '', 'Set by the kubectl plugin.'), isHidden: true },
   JSON_OUT,
 ];
 
@@ -53,18 +56,20 @@ export const DOCTOR = soleCommand({
 
 /** What `doctor` and the console report on. */
 export async function observeCluster(flags: Flags, withHash: boolean): Promise<Observation> {
+  const tls = tlsOf(flags);
   const cluster: Connection = {
     endpoints: await endpointsOf(flags),
-    tls: tlsOf(flags),
+    tls,
     node: ownMember(flags),
     isOwnPod: !flags.isGiven('endpoints') && process.env[TLS_DIR_VARIABLE] !== undefined,
+    hasOwnCertificate: !flags.isGiven('cert') && (tls?.cert ?? tls?.certFile) !== undefined,
     withClient: (work, endpoints) => withClient(flags, work, endpoints),
   };
   return observe(cluster, { withHash, backupStatusFile: flags.text('backup-status-file') });
 }
 
 /** @returns in `ready`, notes on the declared clients and the reconciler */
-export async function findingsOf(flags: Flags, seen: Observation) {
+export async function findingsOf(flags: Flags, seen: Observation, added: readonly Finding[] = []) {
   const waiting = await podStartFinding(process.env);
   const reconciler = flags.isGiven('endpoints') ? undefined : await observeOwnReconciler();
   const declared = await declaredFindings(flags, seen, reconciler?.conditions ?? []);
@@ -74,15 +79,18 @@ export async function findingsOf(flags: Flags, seen: Observation) {
     ...(waiting === undefined ? [] : [waiting]),
     ...diagnose(seen),
     ...reported.filter((one) => !ready.includes(one)),
+    ...added,
   ];
-  return { findings, ready };
+  return { findings, ready, state: clusterState(seen, findings) };
 }
 
 async function examine(flags: Flags): Promise<void> {
   const format = flags.bool('json') ? 'json' : formatOf(flags);
-  const seen = await observeCluster(flags, !flags.bool('skip-hash'));
+  const added = additionsOf(flags);
+  const observed = await observeCluster(flags, !flags.bool('skip-hash'));
+  const seen = { ...observed, reportedProblems: added.podProblems };
   const migration = await observeMigration(flags, seen);
-  const { findings, ready } = await findingsOf(flags, seen);
+  const { findings, ready, state } = await findingsOf(flags, seen, added.findings);
   if (format === 'json') {
     const all = [
       ...findings,
@@ -90,12 +98,19 @@ async function examine(flags: Flags): Promise<void> {
       ...memberNotes(seen),
       ...standbyNotes(seen),
       ...migrationNotes(migration),
+      stateNote(state),
     ];
     process.stdout.write(printableLines(`${JSON.stringify(all, undefined, 2)}\n`));
   } else {
-    process.stdout.write(migrationLine(migration) + report(seen, findings, ready));
+    process.stdout.write(migrationLine(migration) + report(seen, state, findings, ready));
   }
-  if (findings.some(({ severity }) => severity !== 'note')) process.exitCode = 1;
+  if (!state.isHealthy) process.exitCode = 1;
+}
+
+function additionsOf(flags: Flags): Additions {
+  const file = flags.text('additions-file');
+  if (file === '') return { podProblems: [], findings: [] };
+  return JSON.parse(readFileSync(file, 'utf8')) as Additions; // only the plugin writes it
 }
 
 /** Known only for the pod's own cluster, or the local one. */

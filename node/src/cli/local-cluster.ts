@@ -2,6 +2,7 @@
 // Elsewhere, they connect to the member of a control plane node, if there is one.
 import { localCluster } from '../cluster-access/local-cluster.ts';
 import { workingDirectory } from '../platform/process/invocation.ts';
+import { tunnels } from '../platform/tunnels.ts';
 import { nodeDefaults } from './kubeadm/defaults.ts';
 import type { Flags } from '../terminal/flags.ts';
 
@@ -14,6 +15,8 @@ export async function localDefaults(
   flags: Flags,
   directory = workingDirectory(),
 ): Promise<Readonly<Record<string, string>>> {
+  // The plugin is meant for the cluster on Kubernetes, wherever it runs.
+  if (tunnels() !== undefined) return {};
   const cluster = await localCluster(directory);
   if (cluster === undefined) return nodeDefaults(flags);
   const given = flags.isGiven('endpoints') ? flags.list('endpoints') : [];

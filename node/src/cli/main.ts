@@ -3,12 +3,9 @@
 import { hasEtcdName, startedAs } from '../platform/process/identity.ts';
 import { requireText } from '../platform/process/invocation.ts';
 import { useBlockingOutput } from '../platform/process/output.ts';
-import { HIDDEN_ARGUMENTS } from '../terminal/hidden-arguments.ts';
 import { blockOutputOfTool, exit, orExit, prepareProcess } from './lifecycle.ts';
 
 prepareProcess();
-if (process.argv[2] === HIDDEN_ARGUMENTS)
-  await (await import('./hidden-arguments.ts')).applyHiddenArguments();
 
 const name = startedAs();
 const argv = process.argv.slice(2);

@@ -1,4 +1,5 @@
 // Parses an endpoint as etcd's client does (client/v3/internal/endpoint/endpoint.go).
+import { tunnelTo } from '../platform/tunnels.ts';
 
 export interface EndpointUrl {
   /** `host:port`, or the path of a socket. */
@@ -33,9 +34,10 @@ export function parseEndpoint(url: string, tlsByDefault: boolean): EndpointUrl {
     );
   }
   const host = bracketed?.replace('%25', '%') ?? (name || 'localhost');
+  const tunnel = tunnelTo(host, Number(port));
   return {
-    target: `${host.includes(':') ? `[${host}]` : host}:${port ?? DEFAULT_PORT}`,
-    isSocket: false,
+    target: tunnel ?? `${host.includes(':') ? `[${host}]` : host}:${port ?? DEFAULT_PORT}`,
+    isSocket: tunnel !== undefined,
     host,
     isSecure: scheme === undefined ? tlsByDefault : scheme.toLowerCase() === 'https',
   };

@@ -128,6 +128,14 @@ export interface Comparison {
 }
 
 export interface Health {
+  /** As in status/cluster-state.ts. */
+  readonly state: {
+    readonly code: string;
+    readonly title: string;
+    readonly cause: string;
+    readonly action: string;
+    readonly isHealthy: boolean;
+  };
   readonly hasQuorum: boolean;
   /** Most severe first. */
   readonly findings: readonly Finding[];

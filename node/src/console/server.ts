@@ -10,6 +10,7 @@ import { PAGE_HEADERS, admit, type Address } from './admission.ts';
 import { ClusterReads } from './cluster-reads.ts';
 import { Jobs } from './jobs.ts';
 import type { ConsoleOptions } from './options.ts';
+import { Outage } from './outage.ts';
 import { pageFile } from './page-files.ts';
 import { PAGE_TYPES } from './page-types.ts';
 import { Parameters, RequestError } from './parameters.ts';
@@ -29,7 +30,8 @@ export interface Console {
 
 /** @throws Error EADDRINUSE if the port is in use */
 export async function startConsole(options: ConsoleOptions): Promise<Console> {
-  const deps = { ...options, reads: new ClusterReads(options.client), jobs: new Jobs() };
+  const reads = new ClusterReads(options.client);
+  const deps = { ...options, reads, jobs: new Jobs(), outage: new Outage(options.examine) };
   const token = randomBytes(18).toString('base64url');
   let address: Address = { host: '', token };
   const server = http.createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
@@ -52,7 +54,7 @@ export async function startConsole(options: ConsoleOptions): Promise<Console> {
   };
 }
 
-type Deps = Omit<Context, 'signal' | 'body'>;
+type Deps = Omit<Context, 'signal' | 'body'> & { readonly outage: Outage };
 
 async function handle(
   request: IncomingMessage,
@@ -111,7 +113,7 @@ async function handleCall(
     for await (const value of route.run(parameters, context)) await send(value);
   } catch (error) {
     if (signal.aborted) return;
-    const problem = problemOf(error, deps.user);
+    const problem = await deps.outage.explain(problemOf(error, deps.user));
     if (!response.headersSent)
       response.writeHead(STATUS[problem.kind], { 'content-type': 'application/x-ndjson' });
     response.write(`${JSON.stringify({ problem })}\n`);

@@ -1,8 +1,9 @@
-// Queries the state of continuous archiving in a member pod.
+// Queries the state of continuous archiving from the members.
 import { isDrill } from '../base/index.ts';
 import { ARCHIVE_STATUS_ARGS, archiveStateOf, type ArchiveState } from '../status/archive-state.ts';
 import type { Kubectl } from './kubectl.ts';
 import { readRole } from './role.ts';
+import type { Session } from './session/session.ts';
 
 const PAUSED: ArchiveState = {
   isStarted: undefined,
@@ -13,17 +14,17 @@ const PAUSED: ArchiveState = {
 
 /**
  * Undefined unless backup.continuous is set.
- * @param pod undefined when no member is reachable
+ * @param session undefined when no member is reachable
  */
 export async function gatherArchiveState(
   kubectl: Kubectl,
   cluster: string,
-  pod: string | undefined,
+  session: Session | undefined,
 ): Promise<ArchiveState | undefined> {
   const found = await kubectl.try(['get', 'deployment', `${cluster}-archive`, '-o', 'name']);
   if (found.stdout.trim() === '') return undefined;
   const role = await readRole(kubectl, cluster);
   if (role?.role === 'standby' || isDrill(role)) return PAUSED;
-  if (pod === undefined) return archiveStateOf('');
-  return archiveStateOf((await kubectl.tryInPod(pod, ARCHIVE_STATUS_ARGS)).stdout);
+  if (session === undefined) return archiveStateOf('');
+  return archiveStateOf((await session.capture(ARCHIVE_STATUS_ARGS)).stdout);
 }

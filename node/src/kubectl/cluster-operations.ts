@@ -1,16 +1,15 @@
 // Status, backup and restore operations on Kubernetes, shared by the kit and the kubectl plugin.
 import { printableLines } from '../base/index.ts';
-import { podProblemLines } from '../kubernetes/index.ts';
 import { planIn } from '../kubernetes/plan-line.ts';
 import { Problem } from '../terminal/problem.ts';
 import { NO_BACKUP_TAKEN } from '../status/archive-state.ts';
+import { isDoingItsJob } from '../status/cluster-state.ts';
 import type { RestoreArguments } from './change-flags.ts';
 import { gatherStatus } from './cluster-status.ts';
 import { runJob } from './job.ts';
-import { kubernetesProblems } from './kubernetes-problems.ts';
 import type { Kubectl } from './kubectl.ts';
-import { reachablePod, selectorOf } from './member-pod.ts';
 import { confirmed, type Screen } from './screen.ts';
+import type { openSession } from './session/session.ts';
 import { statusLines } from './status-text.ts';
 import type { Task } from './task.ts';
 
@@ -23,26 +22,24 @@ export interface Target {
   commandLine(command: string): string;
 }
 
-/** @returns the exit code, which is 1 if members are missing */
-export async function showStatusOf(target: Target, screen: Screen): Promise<number> {
+/** @returns the exit code, which is 1 unless the cluster does its job, or is stopped on purpose */
+export async function showStatusOf(
+  target: Target,
+  screen: Screen,
+  open?: typeof openSession,
+): Promise<number> {
   const { name, kubectl } = target;
-  const model = await gatherStatus(kubectl, name, `${name}-server-tls`);
+  const model = await gatherStatus(kubectl, name, `${name}-server-tls`, open);
   if (model === undefined) {
     screen.line(`Cluster ${name} not found in namespace ${kubectl.namespace}.`);
     return 1;
   }
   for (const line of statusLines(model, new Date(), screen.color)) screen.line(line);
-  const problems = await kubernetesProblems(kubectl, name);
-  if (problems.length > 0) screen.line();
-  for (const line of problems.flatMap(podProblemLines)) screen.line(`  ${line}`);
   const ready = model.members.filter(({ state }) => state === 'ready').length;
-  if (ready >= model.desired) return 0;
-  const pod = await reachablePod(kubectl, name);
-  const next =
-    pod === undefined
-      ? `describe pods -l ${selectorOf(name)}`
-      : `exec ${pod} -c binnacle -- binnacle doctor`;
-  screen.line(`\nTo diagnose the problem: ${kubectl.command} ${next}`);
+  // Pods that have not joined yet are unknown to the members.
+  if (model.state.code === 'stopped' || (isDoingItsJob(model.state) && ready >= model.desired))
+    return 0;
+  screen.line(`\nTo diagnose the problem: ${target.commandLine('doctor')}`);
   return 1;
 }
 

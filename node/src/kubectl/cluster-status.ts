@@ -9,17 +9,25 @@ import { memberSlices, zonesOf } from '../kubernetes/failure-domains.ts';
 import type { EndpointSlice } from '../kubernetes/types.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { clientStatuses } from '../status/clients.ts';
+import {
+  CLUSTER_STATE_CODES,
+  NOTHING_SEEN,
+  clusterState,
+  stateNote,
+} from '../status/cluster-state.ts';
 import { LOST_STATES } from '../status/states.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
 import { storedBackupStatus } from '../wire/backup-status.ts';
 import { gatherArchiveState } from './archive-state.ts';
-import { DAMAGED, type MemberRow, type StatusModel } from './status-model.ts';
+import { prepareDoctor } from './doctor.ts';
+import { DAMAGED, type Alarm, type MemberRow, type StatusModel } from './status-model.ts';
 import type { Kubectl } from './kubectl.ts';
 import { gatherLeftovers } from './leftover-claims.ts';
-import { reachablePod, selectorOf } from './member-pod.ts';
+import { selectorOf } from './member-pod.ts';
 import type { PrintedPod, PrintedSet } from './objects.ts';
 import { gatherReconcilerState } from './reconciler-state.ts';
 import { readRole } from './role.ts';
+import type { openSession } from './session/session.ts';
 
 const standbyProgress = z.object({
   source: z.string(),
@@ -39,6 +47,16 @@ const reported = z.object({
   what: z.string(),
   advice: z.string().optional(),
   state: z.string().optional(),
+  objects: z.array(z.string()).optional(),
+  cluster: z
+    .object({
+      code: z.enum(CLUSTER_STATE_CODES),
+      title: z.string(),
+      cause: z.string(),
+      action: z.string(),
+      isHealthy: z.boolean(),
+    })
+    .optional(),
   member: z
     .object({
       name: z.string(),
@@ -85,14 +103,15 @@ export async function gatherStatus(
   kubectl: Kubectl,
   name: string,
   serverTls: string,
+  open?: typeof openSession,
 ): Promise<StatusModel | undefined> {
   const set = await kubectl.get<PrintedSet>('statefulset', name);
   if (set === undefined) return undefined;
-  const reachable = await reachablePod(kubectl, name);
+  await using doctor = await prepareDoctor({ kubectl, name }, open);
   // These wait for timeouts if a member is down, so objects read meanwhile would be outdated.
   const [findings, archive] = await Promise.all([
-    askMembers(kubectl, reachable),
-    gatherArchiveState(kubectl, name, reachable),
+    askMembers(doctor),
+    gatherArchiveState(kubectl, name, doctor.session),
   ]);
   const [pods, reconciler, config, tls, secret, backup, role] = await Promise.all([
     kubectl.list<PrintedPod>('pods', `${selectorOf(name)},app.kubernetes.io/component=member`),
@@ -114,6 +133,7 @@ export async function gatherStatus(
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   return {
     name,
+    state: findings.find(({ cluster }) => cluster)?.cluster ?? clusterState(NOTHING_SEEN, []),
     image: set.spec.template.spec.containers[0]?.image ?? '',
     desired: set.spec.replicas,
     members,
@@ -122,7 +142,7 @@ export async function gatherStatus(
     steppedDown: findings
       .find(({ state }) => state === 'stepped-down')
       ?.what.replace(/^\S+ has /, ''),
-    alarms: findings.filter(({ severity }) => severity === 'critical').map(alarmOf),
+    alarms: findings.filter(isAlarm).map(alarmOf),
     policy: recordOf(storedPolicy, tls['policy.json']),
     certificateNotAfter: notAfter(Buffer.from(secret['tls.crt'] ?? '', 'base64').toString()),
     configured: jsonRecordIn(storedConfiguration, config['kit.json'] ?? ''),
@@ -138,18 +158,25 @@ export async function gatherStatus(
   };
 }
 
-/**
- * The members are reachable only inside the cluster, so their status is collected in one of the
- * pods.
- */
-async function askMembers(kubectl: Kubectl, pod: string | undefined): Promise<Reported[]> {
-  if (pod === undefined) return [];
-  const { stdout } = await kubectl.tryInPod(pod, ['doctor', '--skip-hash', '-w', 'json']);
-  return jsonRecordIn(z.array(reported), stdout) ?? [];
+async function askMembers(doctor: Awaited<ReturnType<typeof prepareDoctor>>): Promise<Reported[]> {
+  const { session } = doctor;
+  if (session === undefined) {
+    const findings = await doctor.findingsAlone();
+    return z.array(reported).parse([...findings, stateNote(clusterState(NOTHING_SEEN, findings))]);
+  }
+  const command = [...doctor.commandIn(session), '--skip-hash', '-w', 'json'];
+  const { stdout, stderr } = await session.capture(command);
+  const what = `the members were not checked. ${stderr.trim()}`;
+  return jsonRecordIn(z.array(reported), stdout) ?? [{ severity: 'critical', what }];
 }
 
-const alarmOf = ({ what, advice, state = '' }: Reported): string =>
-  LOST_STATES.includes(state) ? `${what}\n  → ${advice}` : what;
+const isAlarm = ({ severity, objects }: Reported): boolean =>
+  severity === 'critical' || objects !== undefined;
+
+const alarmOf = ({ what, advice = '', state = '', objects }: Reported): Alarm => ({
+  what,
+  advice: LOST_STATES.includes(state) || objects !== undefined ? advice : '',
+});
 
 function memberRow(
   pod: PrintedPod,

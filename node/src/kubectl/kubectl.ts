@@ -1,5 +1,6 @@
 // Runs kubectl against one context and namespace.
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { createInterface } from 'node:readline';
 import { codeOf, shellWord } from '../base/index.ts';
 import { Problem } from '../terminal/problem.ts';
 
@@ -20,9 +21,14 @@ export function isInstalled(program: string): boolean {
  * Runs a program and captures its output.
  * @throws Problem if it cannot be started
  */
-export function finish(program: string, args: readonly string[], input = ''): Promise<Finished> {
+export function finish(
+  program: string,
+  args: readonly string[],
+  input = '',
+  env = process.env,
+): Promise<Finished> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'pipe'] });
+    const child = spawn(program, args, { env, stdio: ['pipe', 'pipe', 'pipe'] });
     const stdout = [] as Buffer[];
     const stderr = [] as Buffer[];
     child.stdout.on('data', (chunk: Buffer) => stdout.push(chunk));
@@ -58,6 +64,16 @@ export function runVisibly(
   });
 }
 
+/**
+ * Keeps draining the output, because kubectl logs every connection and would block on a full pipe.
+ */
+export function lineWith(child: ChildProcess, wanted: RegExp): Promise<string> {
+  return new Promise((resolve) => {
+    const lines = createInterface({ input: child.stdout! }); // stdout is a pipe
+    lines.on('line', (line) => wanted.test(line) && resolve(line));
+  });
+}
+
 export class Kubectl {
   readonly namespace: string;
   readonly context: string;
@@ -88,11 +104,6 @@ export class Kubectl {
 
   try(args: readonly string[], input?: string): Promise<Finished> {
     return finish('kubectl', this.line(args), input);
-  }
-
-  /** Runs `binnacle` in a member pod. */
-  tryInPod(pod: string, args: readonly string[]): Promise<Finished> {
-    return this.try(['exec', pod, '-c', 'binnacle', '--', 'binnacle', ...args]);
   }
 
   /**

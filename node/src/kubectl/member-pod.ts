@@ -1,4 +1,4 @@
-// Chooses a member pod in which to run a command.
+// Chooses a member pod whose member a command connects to.
 import { isReady, runsMember, type Pod } from '../kubernetes/index.ts';
 import type { Kubectl } from './kubectl.ts';
 
@@ -6,7 +6,7 @@ import type { Kubectl } from './kubectl.ts';
 export const selectorOf = (cluster: string): string =>
   `app.kubernetes.io/name=binnacle,app.kubernetes.io/instance=${cluster}`;
 
-/** Prefers a ready pod, then any running pod. Undefined if `kubectl exec` can reach none. */
+/** Prefers a ready pod, then any running pod. Undefined if the API server can reach none. */
 export async function reachablePod(kubectl: Kubectl, cluster: string): Promise<string | undefined> {
   const selector = `${selectorOf(cluster)},app.kubernetes.io/component=member`;
   const candidates = (await kubectl.list<Pod>('pods', selector))
@@ -19,7 +19,7 @@ export async function reachablePod(kubectl: Kubectl, cluster: string): Promise<s
 }
 
 /**
- * Pods on a dead node stay Ready for almost a minute, and `exec` hangs there. `logs` takes the same
+ * Pods on a dead node stay Ready for almost a minute, and a forwarded port hangs there. `logs` takes the same
  * path and honors a timeout.
  */
 async function isNodeReachable(kubectl: Kubectl, pod: string): Promise<boolean> {

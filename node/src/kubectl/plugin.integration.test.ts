@@ -1,115 +1,88 @@
-// Tests `kubectl binnacle` with a fake kubectl that records its calls.
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+// Tests `kubectl binnacle` with a stand-in for kubectl, which leads to a real member.
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { runPlugin } from './plugin.ts';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { TestServer } from '../testing/index.ts';
+import { finish, lineWith } from './kubectl.ts';
+import type { StandIn } from './testing/kubectl.ts';
 
-const MAIN = join(import.meta.dirname, '../cli/main.ts');
+const PLUGIN = join(import.meta.dirname, '../../bin/kubectl-binnacle');
+const STAND_IN = join(import.meta.dirname, 'testing/kubectl.ts');
 
-let directory: string;
-let told = '';
+const directory = mkdtempSync(join(tmpdir(), 'binnacle-plugin-'));
+const log = join(directory, 'log');
+let server: TestServer;
 
-/** @param names of the clusters in each namespace */
-function standIn(names: readonly string[]): void {
-  const sets = JSON.stringify({ items: names.map((name) => ({ metadata: { name } })) });
-  const ready = { conditions: [{ type: 'Ready', status: 'True' }] };
-  const pods = [{ metadata: { name: 'a-0' } }, { metadata: { name: 'a-1' }, status: ready }];
-  const path = join(directory, 'kubectl');
-  writeFileSync(
-    path,
-    `#!/bin/sh
-echo "$*" >> '${directory}/log'
-case "$*" in
-*"config view"*) printf shop ;;
-*"get statefulsets"*) echo '${sets}' ;;
-*"get pods"*) echo '${JSON.stringify({ items: pods })}' ;;
-*exec*console*) echo 'Binnacle console: http://127.0.0.1:4567/token/'; cat; echo over >> '${directory}/log' ;;
-*exec*hidden-arguments*)
-  while [ "$1" != -- ]; do shift; done; shift 2
-  exec '${process.execPath}' '${MAIN}' "$@" >> '${directory}/output' 2>&1 ;;
-*exec*) exit 3 ;;
-*port-forward*) echo 'Forwarding from 127.0.0.1:4567'; exec sleep 60 ;;
-esac
-`,
-  );
-  chmodSync(path, 0o755);
-}
-
-beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'binnacle-plugin-'));
-  vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
-  told = '';
-  vi.spyOn(process.stderr, 'write').mockImplementation((text) => {
-    told += String(text);
-    return true;
-  });
+beforeAll(async () => {
+  const script = `#!/bin/sh\nexec '${process.execPath}' '${STAND_IN}' "$@"\n`;
+  writeFileSync(join(directory, 'kubectl'), script, { mode: 0o755 });
+  server = await TestServer.start();
 });
-afterEach(() => {
-  vi.unstubAllEnvs();
-  vi.restoreAllMocks();
-  process.exitCode = undefined;
+afterAll(async () => {
+  await server.stop();
   rmSync(directory, { recursive: true });
 });
 
-const lastCall = (): string =>
-  readFileSync(join(directory, 'log'), 'utf8').trim().split('\n').at(-1)!;
+function environment(changes: Partial<StandIn> = {}) {
+  writeFileSync(log, '');
+  const clientPort = Number(new URL(server.endpoint).port);
+  return {
+    ...process.env,
+    PATH: `${directory}:${process.env['PATH']}`,
+    STAND_IN: JSON.stringify({ log, names: ['a'], clientPort, ...changes }),
+    // A shell that is set up for another cluster.
+    ETCDCTL_ENDPOINTS: 'http://127.0.0.1:1',
+  };
+}
 
-test('ctl runs in a ready member pod with all its flags, and returns its exit status', async () => {
-  standIn(['a']);
-  await runPlugin(['ctl', 'get', 'x', '--prefix', '-n', 'db', '-o', 'json', '--', '-n']);
-  expect(lastCall()).toMatch(
-    /^-n db exec -it? a-1 -c binnacle -- binnacle ctl get x --prefix -o json -- -n$/,
+const plugin = (line: string, changes?: Partial<StandIn>, input = '') =>
+  finish(PLUGIN, line.split(' '), input, environment(changes));
+const calls = (): string => readFileSync(log, 'utf8');
+const sessionDirectory = (): string => dirname(/--unix-socket=(\S+)/.exec(calls())![1]!);
+
+test('ctl runs here, reaches a ready pod, and leaves nothing behind', async () => {
+  const value = randomBytes(500_000).toString('hex');
+  expect(await plugin('ctl put -n db -- -n', {}, value)).toMatchObject({ code: 0, stdout: 'OK\n' });
+  const { stdout } = await plugin('--context east ctl get --print-value-only -- -n');
+  expect(stdout === `${value}\n`).toBe(true);
+  expect(calls()).toContain('--context east -n shop proxy');
+  expect(calls()).not.toMatch(/exec|peer-tls/);
+  expect(existsSync(sessionDirectory())).toBe(false);
+  expect((await plugin('ctl get --user root:s3cret --unknown')).code).not.toBe(0);
+  expect(calls()).not.toContain('s3cret');
+});
+
+test.each([
+  ['secrets/a-login', 'Cannot read Secret a-login'],
+  ['portforward', 'for pods/portforward'],
+])('a missing permission for %s is named', async (forbidden, text) => {
+  const { code, stderr } = await plugin('ctl get x', { forbidden });
+  expect([code, stderr]).toEqual([1, expect.stringContaining(text)]);
+  expect(existsSync(sessionDirectory())).toBe(false);
+});
+
+test('the error names the clusters if there is not exactly one', async () => {
+  expect((await plugin('ctl get x', { names: ['a', 'b'] })).stderr).toContain(
+    'several clusters: a, b. Choose one with --cluster-name',
   );
-  expect(process.exitCode).toBe(3);
-});
-
-test('a password reaches the command in the pod, but not the arguments of kubectl', async () => {
-  standIn(['a']);
-  // The command repeats an unknown flag, which shows that it has arrived.
-  await runPlugin(['ctl', '--user', 'root:s3cret', 'get', 'x', '--user=a:s3cret', '--my-token=b']);
-  expect(readFileSync(join(directory, 'log'), 'utf8')).not.toMatch(/s3cret|my-token/);
-  const [, id] = /hidden-arguments (\S+) ctl --user \(hidden\) get x/.exec(lastCall()) ?? [];
-  expect(id).toHaveLength(36);
-  expect(readFileSync(join(directory, 'output'), 'utf8')).toContain('my-token');
-  expect(existsSync(`/dev/shm/binnacle-hidden-arguments-${id}`)).toBe(false);
-});
-
-test("the namespace is that of the kubeconfig's context", async () => {
-  standIn(['a']);
-  await runPlugin(['--context', 'east', 'doctor', '--skip-hash']);
-  expect(lastCall()).toMatch(/^--context east -n shop exec .* binnacle doctor --skip-hash$/);
-});
-
-test('a name is required when there are several clusters', async () => {
-  standIn(['a', 'b']);
-  await runPlugin(['ctl', 'get', 'x']);
-  expect(told).toContain('several clusters: a, b. Choose one with --cluster-name');
-  await runPlugin(['ctl', 'get', 'x', '--cluster-name', 'b']);
-  expect(lastCall()).toContain('exec');
-});
-
-test('the error names the namespace when there is no cluster', async () => {
-  standIn([]);
-  await runPlugin(['status']);
-  expect([told, process.exitCode]).toEqual([
-    'Error: There is no Binnacle cluster in namespace shop: select another namespace with -n\n',
-    1,
-  ]);
-});
-
-test('the console runs in a member pod behind a port-forward until it is stopped', async () => {
-  standIn(['a']);
-  const shown: string[] = [];
-  vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
-    shown.push(String(text));
-    if (String(text).includes('Ctrl-C')) process.emit('SIGINT');
-    return true;
+  expect((await plugin('ctl get x --cluster-name a', { names: ['a', 'b'] })).code).toBe(0);
+  expect(await plugin('status', { names: [] })).toMatchObject({
+    code: 1,
+    stderr:
+      'Error: There is no Binnacle cluster in namespace shop: select another namespace with -n\n',
   });
-  await runPlugin(['console', '--port', '4567', '--write']);
-  expect(shown.join('')).toContain('http://127.0.0.1:4567/token/');
-  expect(process.exitCode).toBe(0);
-  const calls = readFileSync(join(directory, 'log'), 'utf8');
-  expect(calls).toContain('port-forward pod/a-1 4567:4567 --address=127.0.0.1');
-  expect(calls).toMatch(/exec -i a-1 .* binnacle console --port=4567 --until-input-ends --write/);
+});
+
+test.each(['SIGINT', 'SIGKILL'] as const)('%s ends a console and its session', async (signal) => {
+  const child = spawn(PLUGIN, ['console', '--write'], { env: environment(), detached: true });
+  const [url] = /http:\S+/.exec(await lineWith(child, /http:/))!;
+  expect(await (await fetch(`${url}api/about?{}`)).json()).toMatchObject({ isWritable: true });
+  expect(existsSync(join(sessionDirectory(), 'tls/policy.json'))).toBe(true);
+  process.kill(signal === 'SIGKILL' ? -child.pid! : child.pid!, signal);
+  expect((await once(child, 'exit'))[0]).toBe(signal === 'SIGINT' ? 0 : null);
+  await expect.poll(() => existsSync(sessionDirectory())).toBe(false);
 });

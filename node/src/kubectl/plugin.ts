@@ -6,12 +6,11 @@ import { UsageError, reportFailure } from '../terminal/errors.ts';
 import { boolFlag, intFlag, textFlag, type FlagSpec } from '../terminal/flags.ts';
 import { Problem } from '../terminal/problem.ts';
 import { showStatusOf, type Target } from './cluster-operations.ts';
-import { openConsole } from './console.ts';
 import { Kubectl, isInstalled } from './kubectl.ts';
 import { runDoctor } from './doctor.ts';
-import { execIn, memberPod } from './exec.ts';
 import { jobCommands } from './job-commands.ts';
 import { terminal } from './screen.ts';
+import { openSession, type Session } from './session/session.ts';
 import { takeoverCommand } from './takeover/command.ts';
 import type { Command, Program } from '../terminal/program.ts';
 import type { PrintedSet } from './objects.ts';
@@ -35,7 +34,7 @@ const PLACE: readonly FlagSpec[] = [
   textFlag('cluster-name', '', 'Name of the cluster, if the namespace contains several.'),
 ];
 
-/** Sets the exit code, passing through that of the command in the pod. */
+/** Sets the exit code, passing through that of the command that it runs. */
 export async function runPlugin(argv: readonly string[]): Promise<void> {
   try {
     const { values, words } = parseCommandLine(argv, PLACE, 'partial');
@@ -52,15 +51,15 @@ export async function runPlugin(argv: readonly string[]): Promise<void> {
 /** @param given returns the value of a flag in PLACE, or '' */
 export function programFor(given: (flag: string) => string): Program {
   const find = (): Promise<Target> => findCluster(given);
-  const inPod = (name: string, summary: string, example: string): Command => ({
+  const connected = (name: string, summary: string, example: string): Command => ({
     name,
     summary,
-    description: `Runs \`binnacle ${name}\` in a member pod and accepts the same arguments.`,
+    description: `Runs \`binnacle ${name}\` on this machine, connected to the cluster, and accepts the same arguments.`,
     examples: [example],
     isPassThrough: true,
     run: async (args) => {
-      const target = await find();
-      process.exitCode = await execIn(target.kubectl, await memberPod(target), [name, ...args]);
+      await using session = await requireSession(await find(), name === 'recover');
+      process.exitCode = await session.attach([name, ...args]);
     },
   });
   return {
@@ -86,16 +85,20 @@ export function programFor(given: (flag: string) => string): Program {
           process.exitCode = await runDoctor(await find(), args, terminal);
         },
       },
-      inPod(
+      connected(
         'top',
         'Show the largest key prefixes and the busiest clients',
         'kubectl binnacle top -n db',
       ),
       ...jobCommands(find, terminal),
-      inPod('recover', 'Recover from a permanent loss of quorum', 'kubectl binnacle recover -n db'),
+      connected(
+        'recover',
+        'Recover from a permanent loss of quorum',
+        'kubectl binnacle recover -n db',
+      ),
       consoleCommand(find),
       takeoverCommand(() => connect(given), terminal),
-      inPod(
+      connected(
         'ctl',
         'Run an etcdctl-compatible command',
         'kubectl binnacle ctl -n db put greeting hello',
@@ -108,19 +111,27 @@ function consoleCommand(find: () => Promise<Target>): Command {
   return {
     name: 'console',
     summary: 'Open the web console for keys, space usage, live changes, leases and health',
-    description: 'The console runs in a member pod and is forwarded to a local port.',
+    description: 'The console runs on this machine, and listens only on 127.0.0.1.',
     examples: ['kubectl binnacle console -n db --port 8080'],
     flags: [
       boolFlag('write', 'Allow changes to keys and leases. The console is read-only otherwise.'),
       intFlag('port', '0', 'Local port to listen on. 0 picks a free port.'),
     ],
     run: async (_, flags) => {
-      const options = { port: flags.number('port'), isWritable: flags.bool('write') };
-      const target = await find();
-      const pod = await memberPod(target);
-      process.exitCode = await openConsole(target.kubectl, { pod, ...options }, terminal);
+      await using session = await requireSession(await find());
+      const own = [`--port=${flags.number('port')}`, `--write=${flags.bool('write')}`];
+      process.exitCode = await session.attach(['console', session.backupStatusFlag, ...own]);
     },
   };
+}
+
+/** @throws Problem when no member pod can be reached */
+async function requireSession(target: Target, isPeer = false): Promise<Session> {
+  const session = await openSession({ ...target, isPeer });
+  if (session !== undefined) return session;
+  throw new Problem(
+    `No pod of ${target.name} is running on a reachable node: see ${target.commandLine('status')}`,
+  );
 }
 
 async function connect(given: (flag: string) => string): Promise<Kubectl> {

@@ -3,6 +3,7 @@ import type { StandbyProgress, StandbyState } from '../base/index.ts';
 import type { Paint } from '../terminal/paint.ts';
 import type { BackupStatus } from '../wire/backup-status.ts';
 import type { ClientStatus } from '../status/clients.ts';
+import type { ClusterState } from '../status/cluster-state.ts';
 import type { ArchiveState } from '../status/archive-state.ts';
 import type { ReconcilerState } from './reconciler-state.ts';
 
@@ -30,8 +31,16 @@ export const DAMAGED = 'damaged';
 
 export type BackupRecord = Partial<BackupStatus> | typeof DAMAGED | undefined;
 
+/** A critical finding, or a problem of pods. */
+export interface Alarm {
+  readonly what: string;
+  /** '' if `doctor` must be asked for it. */
+  readonly advice: string;
+}
+
 export interface StatusModel {
   readonly name: string;
+  readonly state: ClusterState;
   readonly image: string;
   readonly desired: number;
   readonly members: readonly MemberRow[];
@@ -39,7 +48,7 @@ export interface StatusModel {
   readonly role?: StandbyState | undefined;
   /** If the cluster has stepped down, a member's finding without the member's name. */
   readonly steppedDown?: string | undefined;
-  readonly alarms: readonly string[];
+  readonly alarms: readonly Alarm[];
   readonly clients?: readonly ClientStatus[];
   readonly policy:
     { readonly accept: string; readonly advertise: string } | typeof DAMAGED | undefined;

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { testStatus } from '../kubernetes/testing/status.ts';
 import { archiveStateOf } from '../status/archive-state.ts';
+import { clusterState } from '../status/cluster-state.ts';
+import { seen } from '../status/testing.ts';
 import { statusLines } from './status-text.ts';
 import type { StatusModel } from './status-model.ts';
 
@@ -16,6 +18,7 @@ const member = {
 };
 const model: StatusModel = {
   name: 'binnacle',
+  state: clusterState(seen(), []),
   image: 'localhost/binnacle:1',
   desired: 3,
   members: [
@@ -70,6 +73,7 @@ test('the claims that scaling down has left', () => {
 
 test('members, certificates and the last verified backup', () => {
   expect(textOf({})).toBe(`binnacle  2 of 3 members ready · localhost/binnacle:1
+  The cluster is serving.
 
   MEMBER       STATE          ROLE       REVISION   DB SIZE   RESTARTS   NODE     ZONE     VERSION
   binnacle-0   ready          leader        1,234     25 kB          0   node-1   zone-a   0.6.0
@@ -122,7 +126,7 @@ test.each<[Partial<StatusModel>, RegExp]>([
     { members: [{ ...member, name: 'binnacle-0', state: 'unreachable', role: undefined }] },
     /config +unknown: the members have changed/,
   ],
-  [{ alarms: ['alarm:NOSPACE'] }, /! alarm:NOSPACE/],
+  [{ alarms: [{ what: 'alarm:NOSPACE', advice: '' }] }, /! alarm:NOSPACE/],
 ])('%j', (more, text) => {
   expect(textOf(more)).toMatch(text);
 });

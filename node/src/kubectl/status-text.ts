@@ -9,6 +9,7 @@ import {
 } from '../kubernetes/index.ts';
 import { paint } from '../terminal/paint.ts';
 import { ageText } from '../base/index.ts';
+import { stateLines } from '../status/report.ts';
 import { alignedLines } from '../terminal/table.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
 import { MEMBERS_CHANGED, type ReconcilerState } from './reconciler-state.ts';
@@ -44,6 +45,7 @@ export function statusLines(model: StatusModel, now: Date, color: boolean): stri
   const [titles, ...rows] = alignedLines([HEADERS, ...model.members.map(cellsOf)], '   ', RIGHT);
   return [
     `${paint(model.name, 'bold', color)}  ${summary} · ${model.image}`,
+    ...stateLines(model.state, color).map((line) => `  ${line}`),
     '',
     paint(`  ${titles}`, 'dim', color),
     ...rows.map((row, i) => painted(`  ${row}`, model.members[i]!, color)),
@@ -86,9 +88,11 @@ function painted(line: string, { state, role }: MemberRow, color: boolean): stri
 
 function upkeepLines(model: StatusModel, now: Date): Line[] {
   const { reconciler, secondary, archive, alarms, members, leftovers, clients = [] } = model;
-  const lines: Line[] = alarms.flatMap((alarm) =>
-    `! ${alarm}`.split('\n').map((line): Line => [line, 'red']),
-  );
+  const lines: Line[] = [];
+  for (const { what, advice } of alarms.filter((one) => one.what !== model.state.cause)) {
+    lines.push([`! ${what}`, 'red']);
+    if (advice !== '') lines.push([`  → ${advice}`]);
+  }
   for (const { what, advice } of placementRisks(members.filter(({ role }) => role !== 'learner')))
     lines.push([`! ${what}`, 'yellow'], [`  → ${advice}`]);
   lines.push(...roleLines(model), tlsLine(model, now));

@@ -1,5 +1,6 @@
 // The API server's address and the credentials for it.
 import { readPemFile, readTextFile } from '../platform/user-files.ts';
+import { apiSocketIn, tunnels } from '../platform/tunnels.ts';
 import { KubernetesError } from './errors.ts';
 
 export const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -11,8 +12,9 @@ export interface Credentials {
 }
 
 export interface ApiServerAccess {
-  /** `https://host:port`. Only tests use plain HTTP. */
+  /** `https://host:port`. Only tests and sockets use plain HTTP. */
   readonly server: string;
+  readonly socketPath?: string;
   /** Called before each request, because tokens are rotated while the process runs. */
   credentials(): Promise<Credentials>;
 }
@@ -23,6 +25,13 @@ export interface PodAccessOptions {
   readonly directory?: string;
 }
 
+/** Through `kubectl proxy`, which adds the user's credentials. */
+export const socketAccess = (socketPath: string): ApiServerAccess => ({
+  server: 'http://localhost',
+  socketPath,
+  credentials: () => Promise.resolve({}),
+});
+
 /**
  * In-cluster access through the pod's service account. Tests without pods set
  * BINNACLE_TEST_KUBERNETES_API to a server URL.
@@ -32,6 +41,8 @@ export function podAccess({
   environment = process.env,
   directory = SERVICE_ACCOUNT_DIR,
 }: PodAccessOptions = {}): ApiServerAccess {
+  const tunneled = tunnels();
+  if (tunneled !== undefined) return socketAccess(apiSocketIn(tunneled.directory));
   const testServer = environment['BINNACLE_TEST_KUBERNETES_API'];
   if (testServer !== undefined)
     return { server: testServer, credentials: () => Promise.resolve({}) };

@@ -16,6 +16,12 @@ export interface Release {
   readonly service?: string;
 }
 
+const DOMAIN_FLAG = '--kubernetes-cluster-domain=';
+
+/** @param args those of a member's container */
+export const clusterDomainIn = (args: readonly string[] = []): string =>
+  args.find((one) => one.startsWith(DOMAIN_FLAG))?.slice(DOMAIN_FLAG.length) ?? 'cluster.local';
+
 /** The commands in a member's container connect to this host. */
 export const LOCAL_HOST = 'localhost';
 

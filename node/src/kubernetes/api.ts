@@ -2,6 +2,7 @@
 // docs/design/dependencies.md explains why this does not use the official client.
 import {
   podAccess,
+  socketAccess,
   type ApiServerAccess,
   type Credentials,
   type PodAccessOptions,
@@ -80,6 +81,10 @@ export class KubernetesApi {
    */
   static fromPod(options?: PodAccessOptions, timeoutMs?: number): KubernetesApi {
     return new KubernetesApi(podAccess(options), { timeoutMs });
+  }
+
+  static fromSocket(path: string): KubernetesApi {
+    return new KubernetesApi(socketAccess(path), {});
   }
 
   /** Uses static credentials. */

@@ -57,7 +57,8 @@ export class ApiConnection {
     if (contentType !== undefined) headers['content-type'] = contentType;
     if (body !== undefined) headers['content-length'] = `${Buffer.byteLength(body)}`;
     const signal = AbortSignal.timeout(timeoutMs);
-    const options = { method, headers, signal, agent: this.agentOf(credentials) };
+    const { socketPath } = this.access;
+    const options = { method, headers, signal, socketPath, agent: this.agentOf(credentials) };
     try {
       const request = requestTo(new URL(path, this.access.server), options);
       const response = await responseTo(request.end(body));

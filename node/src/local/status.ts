@@ -4,7 +4,9 @@ import { agreedToken, formatId, isDrill, printable, promotionSummary } from '../
 import { commandLineFor } from '../platform/index.ts';
 import { readClientState } from '../kubernetes/client-state.ts';
 import { clientStatuses } from '../status/clients.ts';
+import { stateLines } from '../status/report.ts';
 import { localArchiveState } from './archiver.ts';
+import { observeState } from './cluster-state.ts';
 import { readConfigStatus } from './config-status.ts';
 import { parseLocalConfig } from './config-watch.ts';
 import { readConfigIfThere } from './files.ts';
@@ -31,6 +33,7 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
   const follows = supervisor !== undefined && isStandby(state);
   const look = () =>
     observer.poll(state, (name) => ({ pid: pids.get(name), isStandby: follows }), !asJson);
+  const observed = supervisor === undefined ? undefined : observeState(accessTo(paths, state));
   let views = await look();
   if (!asJson && pids.size > 0) {
     await sleep(RATE_INTERVAL_MS); // a rate needs two readings
@@ -52,9 +55,11 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
   const clients =
     supervisor === undefined ? [] : clientStatuses(readClientState(paths.root), Date.now());
   const configuration = await readConfigStatus(paths);
+  const cluster = await observed;
   if (asJson) {
     const status = {
       ...jsonStatus(paths, state, views),
+      state: cluster,
       configuration,
       archive,
       ...(clients.length > 0 && { clients }),
@@ -67,7 +72,8 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
   } else {
     const uptimeMs = startedAt === undefined ? undefined : Date.now() - Date.parse(startedAt);
     printTable(state, views, uptimeMs, supervisor);
-    for (const { what, advice } of waiting)
+    for (const line of cluster ? stateLines(cluster, true) : []) process.stdout.write(`${line}\n`);
+    for (const { what, advice } of waiting.filter((one) => one.what !== cluster?.cause))
       process.stdout.write(`! ${printable(what)}\n  → ${advice}\n`);
     for (const { name, state: code, summary } of roles)
       process.stdout.write(

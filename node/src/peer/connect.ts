@@ -3,6 +3,7 @@ import net from 'node:net';
 import tls from 'node:tls';
 import { codeOf } from '../base/index.ts';
 import { connectionBudget } from '../platform/connections/connection-budget.ts';
+import { tunnelTo } from '../platform/tunnels.ts';
 import { resolver } from '../platform/dns/resolver.ts';
 import { checkServerName } from '../platform/x509/names.ts';
 import { serverNameOf, verifyServerLikeGo } from '../platform/x509/trust.ts';
@@ -34,7 +35,7 @@ export function connectTo(
   peerTls: DialTls | undefined,
   timeoutMs: number,
 ): net.Socket {
-  const { host, port, socketPath, isSecure } = destination;
+  const { host, port, socketPath = tunnelTo(host, port), isSecure } = destination;
   const base = {
     host,
     port,

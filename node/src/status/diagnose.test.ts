@@ -37,9 +37,11 @@ test('quorum loss is critical, names the unreachable members, and suggests recov
 });
 
 test('reachable members without a leader indicate a peer network problem', () => {
-  expect(summary(seen({ hasQuorum: false }))[0]).toMatch(
+  const endpoints = [1, 2, 3].map((i) => endpointOf(i, { status: statusOf(i, { leader: 0n }) }));
+  expect(summary(seen({ endpoints, hasQuorum: false }))[0]).toMatch(
     /3 of 3 voting members are reachable, but .* no leader/,
   );
+  expect(summary(seen({ hasQuorum: false }))[0]).toMatch(/read failed, but no member reports/);
 });
 
 test('with no member reachable, connection and certificate errors get different advice', () => {

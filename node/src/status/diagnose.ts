@@ -15,9 +15,9 @@ import type { EndpointObservation, Observation } from './observation.ts';
 import { hasCertificateError, peerCertificateFindings } from './peer-certificates.ts';
 import { quorumFindings } from './quorum.ts';
 import { isReachable, loginFindings, responds } from './rejections.ts';
-import { hasSteppedDown, isFollowing, standbyFindings } from './standby.ts';
+import { hasSteppedDown, isFollowing, laggardFindings, standbyFindings } from './standby.ts';
 import { bestView, quorumServes } from './views.ts';
-import type { Finding } from './finding.ts';
+import { DEGRADED, type Finding } from './finding.ts';
 import type { Severity } from './states.ts';
 
 const QUOTA_WARNING = 0.8;
@@ -32,11 +32,11 @@ const bySeverity = (a: Finding, b: Finding): number =>
 
 /** Returns the most severe findings first; empty for a healthy cluster. */
 export function diagnose(seen: Observation): Finding[] {
-  if (isFollowing(seen)) return standbyFindings(seen).sort(bySeverity);
+  if (isFollowing(seen)) return [...podFindings(seen), ...standbyFindings(seen)].sort(bySeverity);
   const responded = seen.endpoints.filter((one) => one.status !== undefined);
   const handshakes = handshakeFindings(seen);
   if (!seen.endpoints.some(responds))
-    return handshakes.length > 0 ? handshakes : [allUnreachable(seen)];
+    return [...(handshakes.length > 0 ? handshakes : [allUnreachable(seen)]), ...podFindings(seen)];
   const findings = [
     // First, because the states and the loss of quorum that it causes are only symptoms.
     ...peerCertificateFindings(seen),
@@ -47,6 +47,7 @@ export function diagnose(seen: Observation): Finding[] {
     // A member that fails the handshake would count as down, unless another reports that it works.
     ...(handshakes.length > 0 && bestView(seen)?.canCommit !== true ? [] : quorumFindings(seen)),
     ...(seen.members.length > 0 ? membership(seen) : []),
+    ...laggardFindings(seen),
     ...linkFindings(seen),
     ...dataFindings(responded),
     ...seen.endpoints.flatMap((one) => dataCheckFindings(one, seen)),
@@ -118,6 +119,7 @@ function membership(seen: Observation): Finding[] {
     if (isReachable(seen, absent) || hasCertificateError(seen, absent.peerUrls)) continue;
     findings.push({
       severity: 'warning',
+      ...DEGRADED,
       what: `member ${formatId(absent.id)} (${absent.peerUrls.join(',')}) was added but never started${absent.isLearner ? '' : '; it counts towards quorum'}`,
       advice: `start it with --initial-cluster-state existing, or run \`binnacle ctl member remove ${formatId(absent.id)}\``,
     });
@@ -161,6 +163,7 @@ function difference(hashed: readonly EndpointObservation[]): Finding[] {
   return [
     {
       severity: 'critical',
+      ...DEGRADED,
       what: `the members' data differs at revision ${hashed[0]?.hash?.hashRevision}: ${parts.join(' | ')}`,
       advice:
         'back up each version of the data, then remove the member in the minority and add it again with an empty disk',

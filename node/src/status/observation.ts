@@ -2,6 +2,7 @@
 import type { Promotion } from '../base/index.ts';
 import type { PlacedMember, PodProblem } from '../kubernetes/index.ts';
 import type { Alarm, ArchiveStatus, HashResult, Member, StatusResult } from '../client/index.ts';
+import type { Finding } from './finding.ts';
 import type { StateReport } from '../wire/member-states.ts';
 import type {
   Rejections,
@@ -96,11 +97,21 @@ export interface NodeObservation {
   readonly mountError: string | undefined;
 }
 
+/** What the kubectl plugin has found out with the user's permissions. */
+export interface Additions {
+  readonly podProblems: readonly PodProblem[];
+  readonly findings: readonly Finding[];
+}
+
 export interface Observation {
   /** Where the voting members run. Only known inside a member's pod. */
   readonly nodes?: readonly PlacedMember[];
   /** Why the pods of voting members are not running. Only known inside a member's pod. */
   readonly podProblems?: readonly PodProblem[];
+  /** From the kubectl plugin. They concern any workload of the cluster. */
+  readonly reportedProblems?: readonly PodProblem[];
+  /** The client certificate is the cluster's own, and not one that the user has chosen. */
+  readonly hasOwnCertificate?: boolean;
   /** The configured `placement.leaderZones`. */
   readonly leaderZones?: readonly string[];
   /** Known whenever `leaderZones` is. */

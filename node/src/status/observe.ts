@@ -1,11 +1,9 @@
 // Collects status, membership, alarms, hashes and server certificates for `binnacle doctor`. It is
 // read-only.
-import { connect } from 'node:tls';
 import type { KubeadmMember } from '../kubeadm/member.ts';
 import { isEtcdError } from '../base/index.ts';
 import type { Client, Member, TlsOptions } from '../client/index.ts';
 import { plainMessageOf } from '../client/plain-message.ts';
-import { resolver } from '../platform/dns/resolver.ts';
 import {
   auditFailureIn,
   binnacleVersionIn,
@@ -14,19 +12,18 @@ import {
   rejectionsIn,
   samplesIn,
 } from '../client/metrics-text.ts';
-import { serverNameOf } from '../platform/x509/trust.ts';
 import { secondaryStatusPath } from '../wire/backup-status-files.ts';
 import { observeBackup, observeNode } from './backups.ts';
 import { readMetrics, readStates } from '../client/member-pages.ts';
-import { firstToExpire, pathOf, presentedWith } from '../platform/x509/path.ts';
 import { certificatesIn } from './certificates.ts';
 import { statusFromMetrics } from './poll.ts';
 import { brokenLinksIn } from './links.ts';
+import { certificateOf } from './server-certificate.ts';
 import { observePlacement } from './member-nodes.ts';
 import { observeOwnCluster } from './own-cluster.ts';
 import { isFollowing } from './standby.ts';
 import { handshakeErrorOf } from '../platform/x509/rejection.ts';
-import type { CertificateObservation, EndpointObservation, Observation } from './observation.ts';
+import type { EndpointObservation, Observation } from './observation.ts';
 
 const REQUEST_TIMEOUT_MS = 3_000;
 const LOGIN_ERRORS = ['UserEmpty', 'AuthFailed', 'InvalidAuthToken', 'PermissionDenied'] as const;
@@ -38,6 +35,8 @@ export interface Connection {
   readonly node?: KubeadmMember | undefined;
   /** The endpoint is that of the member in this pod. */
   readonly isOwnPod?: boolean;
+  /** The client certificate is the cluster's own, and not one that the user has chosen. */
+  readonly hasOwnCertificate?: boolean;
   withClient<T>(work: (client: Client) => Promise<T>, endpoints?: readonly string[]): Promise<T>;
 }
 
@@ -66,7 +65,9 @@ export async function observe(cluster: Connection, options: ObserveOptions): Pro
     : { endpoints: given, members: [], hasQuorum: false, alarms: [] };
   const placement = await observePlacement(seen.members);
   const promotion = own?.promotion;
-  return { ...seen, ...placement, node, promotion, nowMs: Date.now(), backup, secondaryBackup };
+  const { hasOwnCertificate = false } = cluster;
+  const local = { node, hasOwnCertificate, nowMs: Date.now(), backup, secondaryBackup };
+  return { ...seen, ...placement, ...local, promotion };
 }
 
 async function observeAll(
@@ -157,7 +158,8 @@ async function observeEndpoint(
   cluster: Connection,
   endpoint: string,
 ): Promise<EndpointObservation> {
-  const status = observeStatus(cluster, endpoint);
+  const reported = observeStates(cluster, endpoint);
+  const status = observeStatus(cluster, endpoint, reported);
   const [seen, list, { metrics, ...handshake }, states] = await Promise.all([
     status,
     observeMembers(cluster, endpoint, status),
@@ -166,7 +168,7 @@ async function observeEndpoint(
       (metrics) => ({ metrics }),
       (error: unknown) => ({ metrics: '', handshakeError: handshakeErrorOf(error) }),
     ),
-    observeStates(cluster, endpoint),
+    reported,
   ]);
   return {
     ...seen,
@@ -196,18 +198,27 @@ async function observeStates({ tls }: Connection, endpoint: string) {
   };
 }
 
-async function observeStatus(cluster: Connection, endpoint: string): Promise<EndpointObservation> {
+async function observeStatus(
+  cluster: Connection,
+  endpoint: string,
+  reported: Promise<Pick<EndpointObservation, 'report'>>,
+): Promise<EndpointObservation> {
   const beganMs = performance.now();
   const seen = { endpoint, status: undefined, error: undefined, hash: undefined };
-  const shown = certificateOf(endpoint);
+  const shown = certificateOf(endpoint, REQUEST_TIMEOUT_MS);
   try {
-    const status = await withEndpoint(cluster, endpoint, async (client) => {
+    const asked = withEndpoint(cluster, endpoint, async (client) => {
       // The first call includes connection setup, so only the second is timed.
       await client.maintenance.status(endpoint, { timeoutMs: REQUEST_TIMEOUT_MS });
       const askedMs = performance.now();
       const response = await client.maintenance.status(endpoint, { timeoutMs: REQUEST_TIMEOUT_MS });
       return { response, tookMs: performance.now() - askedMs };
     });
+    // A standby keeps the call waiting until it times out.
+    const unlessStandby = reported.then(({ report }) =>
+      report?.standby ? Promise.reject(new Error('it is a member of a standby')) : asked,
+    );
+    const status = await Promise.race([asked, unlessStandby]);
     return { ...seen, status: status.response, tookMs: status.tookMs, certificate: await shown };
   } catch (error) {
     const message = plainMessageOf(error);
@@ -265,37 +276,4 @@ async function alarmsOf(cluster: Connection, endpoints: readonly EndpointObserva
     (alarms) => ({ alarms }),
     (error: unknown) => ({ alarms: [], alarmsError: plainMessageOf(error) }),
   );
-}
-
-/**
- * The first certificate of the server's chain to expire, or undefined without TLS. The client
- * verifies the chain separately.
- */
-function certificateOf(endpoint: string): Promise<CertificateObservation | undefined> {
-  if (!endpoint.startsWith('https://')) return Promise.resolve(undefined);
-  const { hostname, port } = new URL(endpoint);
-  const host = hostname.replace(/^\[|\]$/g, '');
-  return new Promise((resolve) => {
-    const options = {
-      host,
-      port: Number(port),
-      lookup: resolver.lookup,
-      servername: serverNameOf(host),
-      rejectUnauthorized: false,
-    };
-    const socket = connect(options, () => {
-      const certificate = firstToExpire(pathOf(presentedWith(socket.getPeerX509Certificate()), []));
-      socket.destroy();
-      resolve(
-        certificate && {
-          subject: certificate.subject.replaceAll('\n', ', '),
-          notBeforeMs: certificate.validFromDate.getTime(),
-          notAfterMs: certificate.validToDate.getTime(),
-        },
-      );
-    });
-    socket.setTimeout(REQUEST_TIMEOUT_MS, () => socket.destroy());
-    socket.on('error', () => resolve(undefined));
-    socket.on('close', () => resolve(undefined));
-  });
 }

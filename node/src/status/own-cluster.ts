@@ -6,11 +6,11 @@ import {
   KubernetesApi,
   RecordStore,
   STATEFUL_SETS,
+  clusterDomainIn,
   podHosts,
 } from '../kubernetes/index.ts';
 
 const API_TIMEOUT_MS = 3_000;
-const DOMAIN_FLAG = '--kubernetes-cluster-domain=';
 
 export interface OwnCluster {
   /** The client address of each member, without a scheme. */
@@ -40,9 +40,7 @@ async function readOwnCluster(
     new RecordStore(api, { namespace, statefulSet: name }).read(),
     api.find(STATEFUL_SETS, { namespace, name }),
   ]);
-  const args = set?.spec?.template?.spec?.containers?.[0]?.args ?? [];
-  const flag = args.find((one) => one.startsWith(DOMAIN_FLAG));
-  const clusterDomain = flag?.slice(DOMAIN_FLAG.length) ?? 'cluster.local';
+  const clusterDomain = clusterDomainIn(set?.spec?.template?.spec?.containers?.[0]?.args);
   const hosts = podHosts({ name, namespace, clusterDomain }, set?.spec?.replicas ?? 0);
   return {
     addresses: hosts.map((host) => `${host}:${CLIENT_PORT}`),

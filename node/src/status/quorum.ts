@@ -1,11 +1,11 @@
 // Whether the cluster can commit, and with how much margin. Only this file advises a recovery from
 // the loss of quorum, never while a quorum serves, and never only because doctor's queries fail.
 import { formatId } from '../base/index.ts';
-import type { Finding } from './finding.ts';
+import { DEGRADED, type Finding } from './finding.ts';
 import { podProblemOf } from './member-pods.ts';
 import { stopOf } from './member-states.ts';
 import { nameOf } from './names.ts';
-import type { Observation } from './observation.ts';
+import type { EndpointObservation, Observation } from './observation.ts';
 import { responds } from './rejections.ts';
 import { bestView, quorumServes, reportsNoQuorum, votersOf, type Voter } from './views.ts';
 
@@ -14,6 +14,14 @@ const NO_LOGIN = 'so it serves only serializable reads and accepts no login';
 const START_OTHERS = 'start the other members, and check that the peer port is open between them';
 const CHECK_AGAIN =
   'check the network and the load of this machine, and run `binnacle doctor` again, also on another machine';
+
+const READ_FAILED: Finding = {
+  severity: 'critical',
+  what: 'a linearizable read failed, but no member reports the loss of its leader',
+  advice: CHECK_AGAIN,
+};
+
+const hasOwnState = ({ report }: EndpointObservation): boolean => Boolean(report?.states.length);
 
 export function quorumFindings(seen: Observation): Finding[] {
   const findings = voterFindings(seen);
@@ -44,7 +52,9 @@ function voterFindings(seen: Observation): Finding[] {
   const unreachable = having(voters, 'unreachable').length;
   if (!quorumServes(seen)) {
     if (voters.length - unreachable < needed) return [quorumLost(seen, voters, needed)];
-    return [working < needed ? noCommit(voters, needed) : noLeader(seen, voters)];
+    if (working < needed) return [noCommit(voters, needed)];
+    const isReported = reportsNoQuorum(seen) || seen.endpoints.some(hasOwnState);
+    return [isReported ? noLeader(seen, voters) : READ_FAILED];
   }
   const view = bestView(seen);
   // Reads need no disk, so they prove only that there is a leader. Listing alarms is a log entry,
@@ -81,6 +91,7 @@ function quorumLost(seen: Observation, voters: readonly Voter[], needed: number)
     const up = namesOf(having(voters, 'working', 'stalled')) || 'the member';
     return {
       severity: 'critical',
+      effect: 'no-quorum',
       what: `${up} has no leader, ${NO_LOGIN}. ${others}`,
       advice: wereTried
         ? `${START_OTHERS}. ${recovery(those)}`
@@ -95,6 +106,7 @@ function quorumLost(seen: Observation, voters: readonly Voter[], needed: number)
       : '';
   return {
     severity: 'critical',
+    effect: 'no-quorum',
     what: `quorum is lost: ${count}`,
     advice: adviceFor(seen, down, restart) + lostVolumes,
   };
@@ -109,6 +121,7 @@ function noCommit(voters: readonly Voter[], needed: number): Finding {
   const count = `${working} of ${voters.length} voting members store entries, but ${needed} are required`;
   return {
     severity: 'critical',
+    effect: 'no-quorum',
     what: `the cluster cannot commit writes: ${working < needed ? `${count}. ${faultsOf(voters)}` : 'the leader gets no acknowledgements from a quorum'}`,
     advice:
       'start the members that are down, and check the disks and links of the others. Do not stop or remove a member that works',
@@ -119,8 +132,9 @@ function noLeader(seen: Observation, voters: readonly Voter[]): Finding {
   const reachable = voters.length - having(voters, 'unreachable').length;
   return {
     severity: 'critical',
+    effect: 'no-quorum',
     what: `${reachable} of ${voters.length} voting members are reachable, but they have no leader`,
-    advice: seen.endpoints.some(({ report }) => report?.states.length)
+    advice: seen.endpoints.some(hasOwnState)
       ? SEE_MEMBERS
       : 'the members cannot reach each other: search their logs for "rejected", "timeout" and certificate errors, and check that the peer port (2380) is open between them',
   };
@@ -134,6 +148,7 @@ function marginFindings(seen: Observation, voters: readonly Voter[], spare: numb
     return [
       {
         severity: 'warning',
+        ...DEGRADED,
         what: `${faults} from here, but the cluster has a quorum`,
         advice: 'check their client URLs and the network from this machine',
       },
@@ -151,7 +166,7 @@ function marginFindings(seen: Observation, voters: readonly Voter[], spare: numb
     down.length === 0
       ? 'check the disk and the peer links of each such member; see docs/tasks/member-failures.md'
       : adviceFor(seen, down, restart);
-  return [{ severity: 'warning', what: `${faults}; ${margin}`, advice }];
+  return [{ severity: 'warning', what: `${faults}; ${margin}`, advice, ...DEGRADED }];
 }
 
 function hiddenFindings(seen: Observation, voters: readonly Voter[]): Finding[] {
@@ -162,6 +177,7 @@ function hiddenFindings(seen: Observation, voters: readonly Voter[]): Finding[] 
   return [
     {
       severity: 'warning',
+      ...DEGRADED,
       what: `${areText(hidden, 'unreachable')} from here, but not from the leader`,
       advice: 'check the advertised client URLs and the network from this machine',
     },
@@ -174,6 +190,7 @@ function endpointFindings(seen: Observation): Finding[] {
     .filter(({ progress }) => progress?.leader === 0n)
     .map((one): Finding => ({
       severity: 'critical',
+      ...DEGRADED,
       what: `${nameOf(one, [])} has no leader, ${NO_LOGIN}`,
       advice: `${START_OTHERS}; see docs/alerts/no-leader.md`,
     }));
@@ -185,6 +202,7 @@ function unreachableEndpoints({ endpoints }: Observation): Finding[] {
     .filter((one) => !responds(one))
     .map(({ endpoint, error }) => ({
       severity: 'warning',
+      ...DEGRADED,
       what: `${endpoint} is unreachable: ${error ?? 'no response'}`,
       advice: 'check that the member is running',
     }));

@@ -2,10 +2,10 @@
 import { promotionSummary, type StandbyProgress } from '../base/index.ts';
 import { certificateFindings } from './certificates.ts';
 import { clockFindings } from './clocks.ts';
-import type { Finding } from './finding.ts';
+import { DEGRADED, type Finding } from './finding.ts';
 import { handshakeFindings } from './handshakes.ts';
 import { stateFindings } from './member-states.ts';
-import { nameOf } from './names.ts';
+import { isMembers, nameOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
 import { responds } from './rejections.ts';
 
@@ -28,6 +28,7 @@ export function standbyFindings(seen: Observation): Finding[] {
     ...stateFindings(seen),
     ...down.map(({ endpoint, error = 'no response' }): Finding => ({
       severity: 'warning',
+      ...DEGRADED,
       what: `${endpoint}, a member of the standby, is unreachable: ${error}`,
       advice: 'check that it is running; a promotion takes longer without it',
     })),
@@ -36,6 +37,17 @@ export function standbyFindings(seen: Observation): Finding[] {
     ...clockFindings(seen),
   ];
 }
+
+/** The members of a promoted cluster that are still those of a standby. */
+export const laggardFindings = ({ endpoints, members }: Observation): Finding[] =>
+  endpoints
+    .filter((one) => one.report?.standby && members.some((member) => isMembers(one, member)))
+    .map((one) => ({
+      severity: 'warning',
+      ...DEGRADED,
+      what: `${nameOf(one, members)} has not started on the promoted data yet`,
+      advice: 'wait; if this persists, check its log',
+    }));
 
 export interface StandbyNote extends Finding {
   readonly member: {

@@ -88,7 +88,7 @@ const REPORTED: Readonly<Record<ReportedCode, State>> = {
     'is a member of a standby that is not current',
     "check the source's archiver, and that the member can read the destination; see docs/tasks/standby.md",
   ),
-  'stepped-down': note(
+  'stepped-down': warning(
     'has stepped down, so it serves no clients',
     'use its successor, and follow that with standby.from. If the successor is not promoted, see docs/tasks/standby.md',
   ),

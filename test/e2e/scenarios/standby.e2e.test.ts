@@ -56,7 +56,7 @@ scenario('move to a standby', { always: ['helm'] }, (east) =>
   withStandby(east, async (west) => {
     await using client = await new TwoSiteClient(east, west).start();
     await move(client, [east, west], 'step down first');
-    assert.match(await east.plugin('status'), /role +stepped down/);
+    assert.match(await east.report('status'), /role +stepped down/);
   }),
 );
 
@@ -65,13 +65,13 @@ scenario('move to a standby, follow it, and move back', { all: ['helm'] }, (east
     await using client = await new TwoSiteClient(east, west).start();
     await move(client, [east, west], 'promote first');
     await assertBackupSkipped(east, /no backup was taken: .*stepped down/);
-    assert.match(await east.plugin('doctor'), /has stepped down/);
+    assert.match(await east.report('doctor'), /has stepped down/);
 
     // Revision 2 is from before the move. Neither site may return to its earlier role.
     await west.installer.run('rollback', 'binnacle', '2', ...HELM_WAIT);
     await east.installer.run('rollback', 'binnacle', '2', ...HELM_WAIT);
     await client.assertWrites(west);
-    assert.match(await east.plugin('status'), /role +stepped down/);
+    assert.match(await east.report('status'), /role +stepped down/);
 
     await deploy(east, { standby: { ...following(west), stepDownFor: '' } });
     await untilFollows(east, west);

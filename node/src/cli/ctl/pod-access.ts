@@ -7,12 +7,12 @@ import type { Login, TlsOptions } from '../../client/index.ts';
 import { secretFiles } from '../../cluster-access/access.ts';
 import { CLIENT_PORT, LOCAL_HOST } from '../../kubernetes/addresses.ts';
 import { readLogin } from '../../kubernetes/login-secret.ts';
+import { tunnels } from '../../platform/tunnels.ts';
 import { readTlsPolicies, type TlsPolicy } from '../../server-flags/tls-policy.ts';
 import { UsageError } from '../../terminal/errors.ts';
 
 /** Points to the member's --tls-dir. */
 export const TLS_DIR_VARIABLE = 'BINNACLE_TLS_DIR';
-const ENDPOINT = `${LOCAL_HOST}:${CLIENT_PORT}`;
 
 export interface PodAccess {
   /** The member in the same container. */
@@ -34,11 +34,12 @@ export function podAccess(
   if (directory === '') return undefined;
   const policy = policyIn(directory);
   const login = readLogin(directory);
-  if (policy.accept === 'plain') return { endpoint: `http://${ENDPOINT}`, tls: undefined, login };
+  const address = `${tunnels()?.ownHost ?? LOCAL_HOST}:${CLIENT_PORT}`;
+  if (policy.accept === 'plain') return { endpoint: `http://${address}`, tls: undefined, login };
   const scheme = policy.accept === 'both' ? policy.advertise : 'https';
   // Fall back to the member's own certificate, which passes the handshake but maps to no user.
   const side = existsSync(join(directory, 'client', 'tls.crt')) ? 'client' : 'server';
-  return { endpoint: `${scheme}://${ENDPOINT}`, tls: secretFiles(join(directory, side)), login };
+  return { endpoint: `${scheme}://${address}`, tls: secretFiles(join(directory, side)), login };
 }
 
 /** @throws UsageError if there is no valid policy */

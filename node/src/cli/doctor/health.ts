@@ -3,6 +3,7 @@ import { formatId } from '../../base/index.ts';
 import { archiveSummary } from '../../client/archive-summary.ts';
 import type { Member } from '../../client/index.ts';
 import type { Comparison, Health, MemberHealth } from '../../console/index.ts';
+import type { ClusterState } from '../../status/cluster-state.ts';
 import { comparableGroups, dataFindings } from '../../status/diagnose.ts';
 import type { Finding } from '../../status/finding.ts';
 import { roleOf } from '../../status/member-notes.ts';
@@ -13,9 +14,13 @@ import type {
 } from '../../status/observation.ts';
 import { responds } from '../../status/rejections.ts';
 
-export function healthOf(seen: Observation, findings: readonly Finding[]): Health {
+export function healthOf(
+  seen: Observation,
+  { state, findings }: { state: ClusterState; findings: readonly Finding[] },
+): Health {
   const { archive, backup, secondaryBackup, hasQuorum, endpoints } = seen;
   return {
+    state,
     hasQuorum,
     findings,
     members: endpoints.map((one) => memberOf(one, seen)),

@@ -4,6 +4,7 @@ import { podContext } from '../recover/pod-context.ts';
 import type { Finding } from '../../status/finding.ts';
 import { probeUrl } from '../../kubernetes/index.ts';
 import { callUrl, textOf } from '../../peer/route-client.ts';
+import { tunnels } from '../../platform/tunnels.ts';
 import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -17,13 +18,16 @@ export async function podStartFinding(
   const pod = environment['POD_NAME'] ?? '';
   const ordinal = Number(pod.slice(place.statefulSet.length + 1));
   const isTest = environment['BINNACLE_TEST_POD_HOSTS'] !== undefined;
-  const reason = await startProblem(isTest ? place.hostOf(ordinal) : '127.0.0.1');
+  const reason = await startProblem(
+    isTest ? place.hostOf(ordinal) : (tunnels()?.ownHost ?? '127.0.0.1'),
+  );
   if (reason === undefined) return undefined;
   // The member's message states the problem first, then the fix.
   const [problem, ...rest] = reason.split('. ');
   return {
     severity: 'critical',
     what: `${pod} has not started: ${problem}`,
+    effect: rest.length > 0 ? 'waiting' : 'degraded',
     advice: rest.join('. ') || `wait, or check its log: kubectl -n ${place.namespace} logs ${pod}`,
   };
 }

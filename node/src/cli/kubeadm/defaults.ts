@@ -6,6 +6,7 @@ import { serviceOf } from '../../backup/destinations/urls.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
 import { kubeadmMember, soleMember, type KubeadmMember } from '../../kubeadm/member.ts';
 import { nodeBackup, type NodeBackup } from '../../kubeadm/backup-settings.ts';
+import { tunnels } from '../../platform/tunnels.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
 
@@ -13,7 +14,8 @@ type Defaults = Readonly<Record<string, string>>;
 
 /** The node's certificate is presented only to its own member. */
 export function ownMember(flags: Flags): KubeadmMember | undefined {
-  const member = flags.isGiven('discovery-srv') ? undefined : kubeadmMember();
+  const isElsewhere = flags.isGiven('discovery-srv') || tunnels() !== undefined;
+  const member = isElsewhere ? undefined : kubeadmMember();
   const own = member?.clientUrls.flatMap((url) => [url, url.replace('https://', '')]) ?? [];
   const given = flags.isGiven('endpoints') ? flags.list('endpoints') : [];
   return given.every((endpoint) => own.includes(endpoint)) ? member : undefined;

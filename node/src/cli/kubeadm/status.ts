@@ -2,12 +2,13 @@
 import { openClient } from '../../cluster-access/access.ts';
 import { formatId, printableLines, sizeText } from '../../base/index.ts';
 import { archiveSummary } from '../../client/archive-summary.ts';
+import { clusterState, isDoingItsJob } from '../../status/cluster-state.ts';
 import { diagnose } from '../../status/diagnose.ts';
 import { roleOf } from '../../status/member-notes.ts';
 import { isMembers, titleOf } from '../../status/names.ts';
 import type { Observation } from '../../status/observation.ts';
 import { observe, type Connection } from '../../status/observe.ts';
-import { findingLines } from '../../status/report.ts';
+import { findingLines, stateLine } from '../../status/report.ts';
 import { nodeDefaults, ownMember } from './defaults.ts';
 import { accessOf } from '../backup/cluster.ts';
 import { CLUSTER_FLAGS } from '../backup/flags.ts';
@@ -19,7 +20,7 @@ import { drawTable } from '../../terminal/table.ts';
 export const NODE_STATUS = soleCommand({
   name: 'status',
   summary: "Show the control plane's members, the archive and the last backup",
-  description: 'Exits with status 1 if a member is unreachable or has no leader.',
+  description: 'Exits with status 1 unless the cluster serves with all of its members.',
   examples: ['binnacle status', 'binnacle status --json'],
   flags: [boolFlag('json', 'Print the status as JSON.')],
   globals: { flags: CLUSTER_FLAGS, environmentPrefix: 'ETCDCTL_', usageExitCode: 2 },
@@ -48,13 +49,10 @@ async function printStatus(flags: Flags): Promise<void> {
       ? archiveSummary(seen.archive)
       : 'off';
   const findings = diagnose(seen).filter(({ severity }) => severity !== 'note');
-  if (
-    members.length === 0 ||
-    members.some(({ role }) => role === 'unreachable' || role === 'no leader')
-  )
-    process.exitCode = 1;
+  const state = clusterState(seen, findings);
+  if (!isDoingItsJob(state)) process.exitCode = 1;
   if (flags.bool('json')) {
-    process.stdout.write(`${jsonText({ endpoints, members, archive, backup, findings })}\n`);
+    process.stdout.write(`${jsonText({ endpoints, state, members, archive, backup, findings })}\n`);
     return;
   }
   const rows = members.map(({ name, role, revision, dbSize, clientUrl, version }) => [
@@ -70,6 +68,7 @@ async function printStatus(flags: Flags): Promise<void> {
     `archive: ${archive}`,
     ...(backup === undefined ? [] : [`backup: ${backup}`]),
   ];
+  process.stdout.write(`${stateLine(state)}\n`);
   process.stdout.write(
     drawTable(['member', 'role', 'revision', 'db size', 'client URL', 'version'], rows),
   );

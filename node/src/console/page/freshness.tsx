@@ -32,12 +32,13 @@ function useNowMs(): number {
 const failureOf = ({ failureReason, dataUpdatedAt }: Query): unknown =>
   failureReason instanceof CallError && failureReason.atMs < dataUpdatedAt ? null : failureReason;
 
-export function useFreshness(queries: readonly Query[]) {
+/** @param needsQuorum false for data that is current without one */
+export function useFreshness(queries: readonly Query[], needsQuorum = true) {
   const nowMs = useNowMs();
   const quorum = useQuorum();
-  const all = [...queries, quorum];
+  const all = needsQuorum ? [...queries, quorum] : queries;
   const failure = all.map(failureOf).find((one) => one !== null);
-  const known = quorum.data?.isStale ? NO_QUORUM : undefined;
+  const known = needsQuorum && quorum.data?.isStale ? NO_QUORUM : undefined;
   const problem = failure === undefined ? known : problemOf(failure);
   const isLate = all.some(({ data }) => data && nowMs > data.askedMs + 2 * data.pauseMs + GRACE_MS);
   const isRetrying = problem !== undefined || isLate;
@@ -48,8 +49,8 @@ export function useFreshness(queries: readonly Query[]) {
 }
 
 /** While the data is old, style.css fades the elements after this one. */
-export function Freshness({ of }: { of: readonly Query[] }) {
-  const { problem, isRetrying, isStale, isOld, age } = useFreshness(of);
+export function Freshness({ of, needsQuorum }: { of: readonly Query[]; needsQuorum?: boolean }) {
+  const { problem, isRetrying, isStale, isOld, age } = useFreshness(of, needsQuorum);
   return (
     <div class={isOld ? 'freshness old' : 'freshness'}>
       {problem && <ProblemBox problem={problem} />}

@@ -11,20 +11,25 @@ const DAY_MS = 24 * 3600 * 1000;
 
 export function HealthArea() {
   const query = useRead(read<Health>('health', {}, REFRESH_MS));
-  const { isOld } = useFreshness([query]);
+  const needsQuorum = query.data !== undefined && query.data.state.code !== 'standby';
+  const { isOld } = useFreshness([query], needsQuorum);
   const comparison = useMutation({ mutationFn: () => call<Comparison>('comparison') }, queryClient);
   if (query.data === undefined) return <Freshness of={[query]} />;
-  const { members, backup, secondaryBackup, archive, hasQuorum } = query.data;
+  const { members, backup, secondaryBackup, archive, state } = query.data;
   const findings = [...(comparison.data?.findings ?? []), ...query.data.findings];
   const serious = findings.filter(({ severity }) => severity !== 'note').length;
-  const isGood = serious === 0 && hasQuorum && !isOld;
+  const isGood = state.isHealthy && serious === 0 && !isOld;
   const problems = `${counted(serious, 'problem needs', 'problems need')} attention.`;
+  // What was healthy a while ago proves nothing now.
+  const verdict = isGood
+    ? `${state.title}. No problems found.`
+    : serious > 0
+      ? `${state.title}. ${problems}`
+      : 'The current state is unknown.';
   return (
     <>
-      <Freshness of={[query]} />
-      <p class={isGood ? 'verdict good' : 'verdict'}>
-        {isGood ? 'No problems found.' : serious > 0 ? problems : 'The current state is unknown.'}
-      </p>
+      <Freshness of={[query]} needsQuorum={needsQuorum} />
+      <p class={isGood ? 'verdict good' : 'verdict'}>{verdict}</p>
       <ul class="findings">{findings.map(findingItem)}</ul>
       <h2>Members</h2>
       <div class="bar">

@@ -11,7 +11,7 @@ import { Client, type Member } from '../../client/index.ts';
 import { readClusterVersion } from '../../client/member-pages.ts';
 import { CLIENT_PORT, MAX_MEMBERS } from '../../kubernetes/index.ts';
 import { Problem } from '../../terminal/problem.ts';
-import { lineWith } from '../console.ts';
+import { lineWith } from '../kubectl.ts';
 import { accessTo, type Access } from './access.ts';
 import type { Takeover } from './context.ts';
 import { readPods } from './installation.ts';

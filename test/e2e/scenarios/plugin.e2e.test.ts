@@ -1,0 +1,67 @@
+// The plugin's commands add nothing to a member's memory, and report one state.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { lineWith } from '../../../node/src/kubectl/kubectl.ts';
+import { attempt, print, until } from '../commands.ts';
+import { scenario } from '../scenario.ts';
+import type { Store } from '../store/store.ts';
+
+const LIMIT_MIB = 512;
+
+/** Fills the container up to 95% of its limit with memory that cannot be reclaimed. */
+const BALLAST = String.raw`
+const { readFileSync, existsSync } = require('node:fs');
+const file = ['', 'memory/'].map((one) => '/sys/fs/cgroup/' + one + 'memory.stat').find(existsSync);
+const used = () => [...readFileSync(file, 'utf8').matchAll(/^(?:anon|rss|file_mapped|mapped_file) (\d+)/gm)]
+  .reduce((sum, [, bytes]) => sum + Number(bytes), 0);
+const held = [];
+while (used() < 0.95 * ${LIMIT_MIB} * 2 ** 20) held.push(Buffer.alloc(2 ** 20, 1));
+console.log('full: ' + Math.round(used() / 2 ** 20) + ' MiB');
+process.stdin.on('end', () => process.exit(held.length && 0)).resume();`;
+
+async function useConsole({ namespace }: Store): Promise<void> {
+  const child = spawn('kubectl', ['binnacle', 'console'], {
+    env: { ...process.env, ...namespace.env },
+  });
+  const [url] = /http:\S+/.exec(await lineWith(child, /http:/))!;
+  const read = async (name: string) => (await fetch(`${url}api/${name}?{}`)).text();
+  assert.match(await read('health'), /"code":"serving"/);
+  assert.match(await read('usage'), /"sizes"/);
+  child.kill('SIGINT');
+  assert.deepEqual(await once(child, 'exit'), [0, null]);
+}
+
+scenario('inspect members that are short of memory', { all: ['helm'] }, async (db) => {
+  const { namespace, members } = db;
+  const resources = { limits: { memory: `${LIMIT_MIB}Mi` } };
+  await db.install({ resources, backup: { enabled: true } });
+  const processes = await members.processes();
+  const env = { ...process.env, ...namespace.env };
+  using stack = new DisposableStack();
+  for (const pod of ['binnacle-0', 'binnacle-1', 'binnacle-2']) {
+    const ballast = spawn('kubectl', ['exec', '-i', pod, '--', 'node', '--eval', BALLAST], { env });
+    stack.defer(() => void ballast.stdin.end());
+    print(`  ok   ${pod} is ${await lineWith(ballast, /^full/)}`);
+  }
+  await namespace.run('scale', 'deployment/binnacle-reconciler', '--replicas=0');
+  assert.match(await db.plugin('status'), /The cluster is serving/);
+  assert.match(await db.report('doctor'), /The cluster is serving[^]*3 of 3 members responded/);
+  assert.equal(await db.plugin('ctl', 'put', 'key', 'value'), 'OK');
+  assert.match(
+    await db.plugin('ctl', 'endpoint', 'health', '--cluster'),
+    /binnacle-2.*healthy|^$/s,
+  );
+  assert.match(await db.plugin('top', '--once'), /PREFIX/i);
+  assert.match(await db.plugin('recover', '--survey'), /binnacle-0[^]*binnacle-2/);
+  await useConsole(db);
+  await db.plugin('backup');
+  assert.deepEqual(await members.processes(), processes);
+  await namespace.run('scale', 'deployment/binnacle-reconciler', '--replicas=1');
+  await until('a healthy cluster', async () => {
+    assert.equal(
+      (await attempt('kubectl', ['binnacle', 'doctor'], { env: namespace.env })).code,
+      0,
+    );
+  });
+});
