@@ -6,6 +6,7 @@ import { Client } from '../../../node/src/client/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import type { Finding } from '../../../node/src/status/finding.ts';
 import type { StateCode } from '../../../node/src/status/states.ts';
+import { ConsoleProcess } from '../../console/support/console.ts';
 import { startCluster, type ClusterOptions } from '../../support/cluster.ts';
 import { trackStates } from '../../support/doctor-states.ts';
 import type { TestMember } from '../../support/member.ts';
@@ -90,7 +91,28 @@ export class Operator {
     const found = await this.finds((all) => all.find((one) => one.state === state), flags);
     expect(found.advice).toContain(advice);
     recordState(state);
+    if (flags.length === 0) await this.#displaysAgree();
     return found;
+  }
+
+  /** They look at different moments, so a cluster that is changing gets more attempts. */
+  async #displaysAgree(): Promise<void> {
+    const { tls } = this.#access;
+    const files = tls ? ['--cacert', tls.caFile, '--cert', tls.certFile, '--key', tls.keyFile] : [];
+    const login = `--user=${LOGIN.user}:${LOGIN.password}`;
+    await using web = await ConsoleProcess.start(this.#endpoints, login, ...files);
+    const attempt = async () => {
+      const [text, json, health] = await Promise.all([
+        this.try(['doctor']),
+        this.try(['doctor', '-w', 'json']),
+        fetch(`${web.url}api/health`).then((response) => response.json()),
+      ]);
+      const { code, title, isHealthy } = JSON.parse(json.stdout).at(-1).cluster;
+      expect(health).toMatchObject({ state: { code, isHealthy } });
+      expect([text.stdout.split('\n')[0], text.code]).toEqual([`${title}.`, isHealthy ? 0 : 1]);
+      return true;
+    };
+    await eventually('the same state in all displays', attempt, WAIT_MS);
   }
 
   /** Like `sees`, for a finding that has no state code. */

@@ -35,4 +35,8 @@ export class ConsoleProcess {
     this.#process.kill('SIGTERM');
     await ended;
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
 }
