@@ -83,6 +83,9 @@ browserTest('Usage finds the largest key, and every row can be opened', async ()
   await putMany(client, 12_000, (i) => `flat/${10_000 + i}`);
   await client.put('flat/21999', Buffer.alloc(900_000));
   await client.put('plain', 'key');
+  const { id: lease } = await client.leases.grant(600, { id: 2n ** 62n });
+  await client.put('sized/in/a', '');
+  for (let i = 0; i < 5; i++) await client.put('sized/in/b', Buffer.alloc(240), { lease });
   const page = await open('#usage/');
   await page.sees(/flat\/\s+1.4 MB/, '.table');
   await page.click('flat/', '.table');
@@ -91,8 +94,13 @@ browserTest('Usage finds the largest key, and every row can be opened', async ()
   await page.sees(/after the 300 largest[^]*10299/);
   await page.misses('21999');
   await page.click('All keys');
+  // The members count the first level, and the console the next.
+  await page.sees(/sized\/in\/\s+324 B/, '.table');
+  await page.go('#usage/sized%2F');
+  await page.sees(/^Prefix.*\s+in\/\s+324 B/, '.table');
+  await page.click('All keys');
   await page.click('keys without a slash', '.table');
-  await page.sees(/^Prefix.*\s+plain\s+8 B.*\s*$/, '.table');
+  await page.sees(/^Prefix.*\s+plain\s+35 B.*\s*$/, '.table');
 });
 
 browserTest('Usage shows history that remains after all keys are deleted', async () => {

@@ -155,7 +155,7 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
 
     test('shows usage, live changes, locks and health', async () => {
       await page.click('Usage');
-      await page.sees(/config\/\s+51 B/);
+      await page.sees(/config\/\s+78 B/);
       expect(await page.tab.locator('nav [aria-current]').allInnerTexts()).toEqual(['Usage']);
       await page.click('Live');
       await page.sees('No changes yet');

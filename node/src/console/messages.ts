@@ -259,7 +259,7 @@ export interface PrefixSize {
   /** True for a single key rather than a folder. */
   readonly isKey: boolean;
   readonly keys: number;
-  /** Of the current keys and values. */
+  /** Of the current keys and values as they are stored, with their revisions and leases. */
   readonly bytes: number;
   /** Total writes to the existing keys since their creation. */
   readonly writes: number;

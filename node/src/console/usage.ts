@@ -1,12 +1,15 @@
 // Counts the usage under a prefix by scanning keys, for clusters whose members do not track it.
 import type { KeyValue } from '../client/index.ts';
 import { prefixEnd } from '../client/keys.ts';
+import { KeyValue as WireKeyValue } from '../wire/gen/kv.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { keyText } from './key-text.ts';
 import type { CountLine, PrefixSize } from './messages.ts';
 import { firstKey } from './tree.ts';
 
 const SLASH = 0x2f;
+/** The database stores each encoded key-value pair under its revision, as etcd does. */
+const REVISION_BYTES = 17;
 /** The number of prefixes and keys that are listed individually. */
 const MAX_LISTED = 300;
 const REPORT_INTERVAL_MS = 400;
@@ -72,11 +75,11 @@ function sizeFor(sizes: Map<string, Size>, { key }: KeyValue, from: number): Siz
   return size;
 }
 
-/** A key's version is the number of writes since its creation. */
-const sizeOf = ({ key, value, version }: KeyValue): Omit<PrefixSize, 'prefix' | 'isKey'> => ({
+/** The size is the members' `liveBytes`. A key's version is the number of writes since its creation. */
+const sizeOf = (kv: KeyValue): Omit<PrefixSize, 'prefix' | 'isKey'> => ({
   keys: 1,
-  bytes: key.length + value.length,
-  writes: version,
+  bytes: REVISION_BYTES + WireKeyValue.sizeOf(kv),
+  writes: kv.version,
 });
 
 function sum(size: Size, { keys, bytes, writes }: Omit<PrefixSize, 'prefix' | 'isKey'>): Size {

@@ -9,6 +9,8 @@ import { countText, counted, keyLabel } from './text.ts';
 import { UsageView, type Figures } from './usage-view.tsx';
 
 const REFRESH_MS = 3_000;
+const SIZE_HINT =
+  'Size is what the current keys and values take in the database, including 25 to 50 bytes of metadata each.';
 
 /** Which entries under the prefix are counted (see usage.ts). */
 interface Part {
@@ -60,8 +62,7 @@ function Reported({ onPart }: { onPart: (part: Part) => void }) {
       <Freshness of={[query]} />
       {reported && (
         <UsageView prefix="" {...reported} isReported onOpen={open}>
-          Reported by the members. Size counts current keys and values with about 27 bytes of
-          metadata each, and History their earlier revisions.
+          {SIZE_HINT} History is the size of their earlier revisions.
           {!reported.hasRates && ' Writes and reads are totals since the members started.'}
           {reported.unreachable > 0 &&
             ` The reads and watchers of ${counted(reported.unreachable, 'member')} are missing.`}
@@ -97,10 +98,11 @@ function Counted(props: { prefix: KeyText; part: Part; onPart: (part: Part) => v
         )}
       </div>
       <Freshness of={[query]} />
+      <ReadablePrefixes failure={query.failureReason} onOpen={(one) => go('usage', one)} />
       {sizes && (
         <UsageView prefix={prefix} sizes={sizes} onOpen={open}>
-          Size counts current keys and values, but not the earlier revisions that the database also
-          holds. Writes are those since each key was created.
+          {SIZE_HINT} Earlier revisions are not included. Writes are those since each key was
+          created.
         </UsageView>
       )}
     </>
