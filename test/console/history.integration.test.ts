@@ -80,3 +80,35 @@ browserTest('a Kubernetes object that is shown as hex says why', async () => {
     await page.sees(reason, '.key-panel');
   }
 });
+
+browserTest('any two versions are compared, and an old one is read whole', async () => {
+  const { client, open } = await startMember();
+  const filler = 'same\n'.repeat(20);
+  for (const end of ['one', 'two', 'three']) await client.put('key', `top\n${filler}${end}`);
+  const page = await open('#keys/key');
+  await page.click('History');
+  await page.sees(/-two\s+\+three/, '.difference');
+  await page.field('Compare with').selectOption('compared with 2');
+  await page.sees(/-one\s+\+three/, '.difference');
+  await page.click('3');
+  await page.field('Compare with').selectOption('compared with 4 (current)');
+  await page.sees(/-three\s+\+two/, '.difference');
+  await page.click('Whole value');
+  await page.sees(/^top[^]*two$/, '.difference .value');
+  await page.click('Copy', '.difference');
+  expect(await page.clipboard()).toBe(`top\n${filler}two`);
+});
+
+browserTest('a search for the name of a deleted key leads to its history', async () => {
+  const { client, open } = await startMember();
+  await client.put('app/gone', 'last words');
+  await client.delete('app/gone');
+  const page = await open();
+  await page.search('Key contains', 'app/never');
+  await page.sees('No matches');
+  await page.search('Key contains', 'app/gone');
+  await page.sees('app/gone was deleted at revision 3');
+  expect(await page.text()).not.toContain('No matches');
+  await page.click('Show its history');
+  await page.sees('last words', '.difference');
+});

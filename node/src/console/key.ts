@@ -1,4 +1,4 @@
-// Reads one key at the latest revision.
+// Reads one key at the latest or an earlier revision.
 import { formatId } from '../base/ids.ts';
 import type { KeyValue } from '../client/index.ts';
 import type { ClusterReads } from './cluster-reads.ts';
@@ -13,7 +13,7 @@ export async function keyResponse(
   parameters: Parameters,
   { reads, signal }: { readonly reads: ClusterReads; readonly signal: AbortSignal },
 ): Promise<ValueResponse> {
-  const view = await reads.view();
+  const view = { ...(await reads.view()), revision: parameters.count('revision', 0) };
   const [kv] = (await reads.range(parameters.key('key'), { signal }, view)).kvs;
   if (kv === undefined) return view;
   const form = parameters.has('form') ? parameters.choice('form', FORMS) : undefined;

@@ -1,14 +1,11 @@
-// A key's history: its versions, the differences between them, and restoring an old one.
+// A key's history: the list of its versions, next to the chosen one.
 import { keepPreviousData } from '@tanstack/preact-query';
-import { useContext, useState } from 'preact/hooks';
-import type { Difference, EarlierVersions, KeyText, Version, Versions } from '../messages.ts';
-import { problemOf } from './calls.ts';
-import { ChangeDialog } from './change.tsx';
-import { showDialog } from './dialog.tsx';
-import { Freshness, ProblemBox } from './freshness.tsx';
-import { LeaseQuestion } from './import-dialog.tsx';
-import { Area, read, useRead } from './queries.ts';
+import { useState } from 'preact/hooks';
+import type { EarlierVersions, KeyText, Version, Versions } from '../messages.ts';
+import { Freshness } from './freshness.tsx';
+import { queryClient, read, useRead } from './queries.ts';
 import { countText, counted, sizeText } from './text.ts';
+import { VersionView, type HistoryProps } from './version-view.tsx';
 
 const VERSIONS_PER_STEP = 50;
 const ENDS = {
@@ -16,17 +13,15 @@ const ENDS = {
   compacted: 'Earlier versions have been compacted.',
   missing: 'The key does not exist.',
 } as const;
-const SIGNS: Readonly<Record<string, string>> = { '+': 'added', '-': 'removed', l: 'at' };
-
-interface HistoryProps {
-  readonly name: KeyText;
-  /** The key's current modRevision, or 0 if it does not exist. */
-  readonly present: number;
-  readonly onRestored: () => void;
-}
 
 /** A version, and the one before it. */
 type Pair = readonly [Version, Version | undefined];
+
+/** @param before 0 for a key that does not exist */
+export const earlierVersions = (key: KeyText, before: number) => ({
+  ...read<EarlierVersions>('earlier', { key, before }, Infinity),
+  gcTime: 0,
+});
 
 export function HistoryView(props: HistoryProps) {
   const { name: key } = props;
@@ -38,10 +33,11 @@ export function HistoryView(props: HistoryProps) {
   const recent = useRead({ ...options, placeholderData: keepPreviousData, gcTime: 0 });
   const { versions: latest = [], end } = recent.data ?? {};
   const hasEarlier = end === 'created' || end === 'missing';
+  const scan = earlierVersions(key, latest.at(-1)?.modRevision ?? 0);
+  // A search for the name of a deleted key has already read them.
+  if (!wantsEarlier && hasEarlier && queryClient.getQueryData(scan.queryKey)) setWantsEarlier(true);
   const enabled = wantsEarlier && hasEarlier;
-  const before = latest.at(-1)?.modRevision ?? 0;
-  const scan = read<EarlierVersions>('earlier', { key, before }, Infinity);
-  const earlier = useRead({ ...scan, enabled, gcTime: 0 });
+  const earlier = useRead({ ...scan, enabled });
   const versions = [...latest, ...((enabled && earlier.data?.versions) || [])];
 
   const pairAt = (index: number): Pair | undefined =>
@@ -84,7 +80,7 @@ export function HistoryView(props: HistoryProps) {
           )}
         </div>
       </div>
-      {pair && <DifferenceView {...props} pair={pair} />}
+      {pair && <VersionView {...props} version={pair[0]} previous={pair[1]} versions={versions} />}
     </div>
   );
 }
@@ -93,76 +89,4 @@ function endText({ omitted, compactRevision }: EarlierVersions): string {
   if (omitted > 0) return `Not listed: ${counted(omitted, 'earlier version')}.`;
   if (compactRevision === 0) return 'There are no earlier versions.';
   return `Changes before revision ${countText(compactRevision)} have been compacted.`;
-}
-
-function DifferenceView({ pair: [version, older], ...props }: HistoryProps & { pair: Pair }) {
-  const { isWritable } = useContext(Area);
-  const [from, to] = [older, version].map((one) => (one?.type === 'put' ? one.readableAt : 0));
-  const { data, failureReason } = useRead({
-    ...read<Difference>('difference', { key: props.name, from, to }, Infinity),
-    // `readableAt` moves on with the cluster's revision, but the versions stay the same.
-    queryKey: ['difference', props.name, older?.modRevision, version.modRevision],
-  });
-  const isPut = version.type === 'put';
-  const compared = from === 0 ? 'full value' : `compared with ${countText(older!.modRevision)}`;
-  return (
-    <div class="difference">
-      <p>
-        Revision {countText(version.modRevision)}, {isPut ? compared : 'which deleted the key'}
-      </p>
-      {isWritable && isPut && version.modRevision !== props.present && (
-        <button onClick={() => showDialog(<RestoreDialog {...props} version={version} />)}>
-          Restore this version
-        </button>
-      )}
-      {!data && failureReason && <ProblemBox problem={problemOf(failureReason)} />}
-      {data?.note && <p>{data.note}</p>}
-      {data && data.lines.length > 0 && (
-        <pre class="value" tabIndex={0} aria-label="Difference">
-          {data.lines.map((line) => (
-            <span class={SIGNS[line[0]!]}>{`${line}\n`}</span>
-          ))}
-        </pre>
-      )}
-    </div>
-  );
-}
-
-function RestoreDialog({
-  name,
-  present,
-  onRestored,
-  version,
-}: HistoryProps & { version: Version }) {
-  const [dropsLease, setDropsLease] = useState(false);
-  // An existing key keeps its current lease.
-  const needsLease = present === 0 && version.lease !== '';
-  const options = read<{ exists: boolean }>('lease', { lease: version.lease });
-  const { data: lease, failureReason } = useRead({ ...options, enabled: needsLease, gcTime: 0 });
-  const parameters = { key: name, revision: version.readableAt, expected: present, dropsLease };
-  return (
-    <ChangeDialog
-      title="Restore this version?"
-      name="restore"
-      action="Restore"
-      verb="restored"
-      preview={{
-        isReady: !needsLease || lease !== undefined,
-        failure: failureReason ? problemOf(failureReason) : undefined,
-      }}
-      request={lease?.exists === false && !dropsLease ? undefined : { parameters }}
-      onDone={onRestored}
-    >
-      <p>The key will be set to its value at revision {countText(version.modRevision)}.</p>
-      {present > 0 && <p>The current value stays in the history until the next compaction.</p>}
-      {lease && (
-        <LeaseQuestion
-          leased={Number(lease.exists)}
-          expired={Number(!lease.exists)}
-          action="Restore"
-          onChange={setDropsLease}
-        />
-      )}
-    </ChangeDialog>
-  );
 }

@@ -6,14 +6,12 @@ import { afterDiscarding, showDialog } from './dialog.tsx';
 import { Editor } from './editor.tsx';
 import { Freshness, ProblemBox } from './freshness.tsx';
 import { HistoryView } from './history-view.tsx';
-import { bytesFromBase64, write } from './notation.ts';
 import { Area, read, useRead } from './queries.ts';
 import { go } from './routing.ts';
 import { DeleteDialog } from './selection-bar.tsx';
 import { countText, counted, keyLabel, sizeText } from './text.ts';
-import { ValueView } from './value-view.tsx';
+import { ValueBar, ValueView } from './value-view.tsx';
 
-const FORMS = { yaml: 'YAML', json: 'JSON', text: 'Text', hex: 'Hex' } as const;
 const NOT_EDITABLE = {
   kind: 'request',
   message: 'Kubernetes objects cannot be edited here.',
@@ -23,8 +21,6 @@ const NOT_EDITABLE = {
 
 /** The next key is shown in the same format, unless that is hex. */
 let preferredForm: Form | undefined;
-
-const copy = (text: string): void => void navigator.clipboard.writeText(text);
 
 export function NewKeyPanel({ onClose }: { onClose: (saved?: KeyText) => void }) {
   return (
@@ -69,7 +65,9 @@ export function KeyPanel({ name }: { name: KeyText }) {
         <h2>
           <bdi>{keyLabel(name)}</bdi>
         </h2>
-        <button onClick={() => copy(keyLabel(name))}>Copy name</button>
+        <button onClick={() => void navigator.clipboard.writeText(keyLabel(name))}>
+          Copy name
+        </button>
         <button aria-label="Close" title="Esc" onClick={() => go('keys')}>
           ✕
         </button>
@@ -111,37 +109,21 @@ function Facts({ stored, revision }: ValueResponse) {
 
 function Value(props: { stored: StoredKey; onForm: (form: Form) => void; onEdit: () => void }) {
   const { stored, onForm, onEdit } = props;
-  const { key, modRevision, forms, form, isKubernetes } = stored;
+  const { key, modRevision, form, isKubernetes } = stored;
   const { isWritable } = useContext(Area);
   const [isRefused, setRefused] = useState(false);
   const remove = (): void =>
     showDialog(<DeleteDialog entries={[{ kind: 'key', key }]} revision={modRevision} />);
   return (
     <>
-      <div class="bar">
-        <div class="forms" role="group" aria-label="Format">
-          {forms.map((one) => (
-            <button aria-pressed={one === form} onClick={() => onForm(one)}>
-              {FORMS[one]}
-            </button>
-          ))}
-        </div>
-        <button onClick={() => copy(wholeText(stored))}>
-          {form === 'hex' ? 'Copy hex' : 'Copy'}
-        </button>
+      <ValueBar stored={stored} onForm={onForm}>
         {isWritable && (
           <button onClick={isKubernetes ? () => setRefused(true) : onEdit}>Edit</button>
         )}
         {isWritable && <button onClick={remove}>Delete …</button>}
-      </div>
+      </ValueBar>
       {isRefused && <ProblemBox problem={NOT_EDITABLE} />}
       <ValueView {...stored} key={form} />
     </>
   );
-}
-
-/** Without the offsets of a hex dump, and without a limit. */
-function wholeText({ form, shown, omitted, base64, isKubernetes }: StoredKey): string {
-  if (form === 'hex') return write(bytesFromBase64(base64), 'hex').text.replaceAll(/\s/g, '');
-  return omitted === 0 || isKubernetes ? shown : new TextDecoder().decode(bytesFromBase64(base64));
 }

@@ -1,7 +1,8 @@
 // Search results, displayed as they arrive.
 import { useMemo, useState } from 'preact/hooks';
-import type { KeyText, SearchLine } from '../messages.ts';
+import type { KeyText, SearchLine, Version } from '../messages.ts';
 import { Freshness } from './freshness.tsx';
+import { earlierVersions } from './history-view.tsx';
 import { queryClient, scan, useRead } from './queries.ts';
 import { countText, counted, keyLabel } from './text.ts';
 import { VirtualList } from './virtual-list.tsx';
@@ -39,6 +40,14 @@ const searching = (search: Search, prefix: KeyText) =>
     }),
   );
 
+/** The member has to scan all changes since the last compaction, so this is the last resort. */
+function useDeletion({ text, where }: Search, isWithoutMatches: boolean): Version | undefined {
+  const enabled = isWithoutMatches && where === 'key';
+  const [last] =
+    useRead({ ...earlierVersions(text, 0), enabled, retry: false }).data?.versions ?? [];
+  return enabled && last?.type === 'delete' ? last : undefined;
+}
+
 export function SearchResults({ search, onKey, onClose }: ResultsProps) {
   const [prefix, setPrefix] = useState(search.root);
   const options = searching(search, prefix);
@@ -46,10 +55,20 @@ export function SearchResults({ search, onKey, onClose }: ResultsProps) {
   const { hits, looked = 0, left = 0, next, isRestricted } = query.data ?? {};
   const rows = useMemo(() => hits?.map((hit) => ({ ...hit, id: hit.key })) ?? [], [hits]);
   const folder = keyLabel(search.folder);
+  const deletion = useDeletion(search, next === null && rows.length === 0);
   return (
     <div class="results">
       <div class="state">
-        {query.data && (
+        {deletion && (
+          <>
+            <span>
+              <bdi>{keyLabel(search.text)}</bdi> was deleted at revision{' '}
+              {countText(deletion.modRevision)}
+            </span>
+            <button onClick={() => onKey(search.text)}>Show its history</button>
+          </>
+        )}
+        {query.data && !deletion && (
           <span>
             {rows.length === 0 ? 'No matches' : `${countText(rows.length)} found`} in{' '}
             {counted(looked, 'key')}
