@@ -1,6 +1,7 @@
 // A change applies to what is on the screen, and says how many keys it changed.
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import type { Route } from 'playwright-core';
 import { expect } from 'vitest';
 import { scratchDirectory } from '../support/paths.ts';
 import { browserTest, putMany, startMember } from './support/fixture.ts';
@@ -54,8 +55,7 @@ browserTest('a deletion that is stopped reports exactly what it has deleted', as
   await page.click('Delete …');
   await page.click('Delete', 'dialog');
   await page.sees(/00 keys deleted …/, 'dialog');
-  const leave = `!dispatchEvent(new Event('beforeunload', { cancelable: true }))`;
-  expect(await page.tab.evaluate(leave)).toBe(true);
+  expect(await page.asksBeforeReload()).toBe(true);
   await page.click('Stop', 'dialog');
   await page.sees('Stopped.', 'dialog');
   const deleted = 100_000 - (await client.count('app/', { prefix: true }));
@@ -70,7 +70,7 @@ browserTest('after a conflict, both values are shown, and neither is lost unaske
   await page.click('Edit');
   await page.field('Value').fill('mine');
   await client.put('key', 'theirs');
-  await page.sees(/at revision 3[^]*theirs/, '.conflict');
+  await page.sees(/The key key was changed[^]*at revision 3[^]*theirs/, '.conflict');
   await page.click('Cancel');
   await page.click('Keep editing');
   expect(await page.field('Value').inputValue()).toBe('mine');
@@ -167,5 +167,37 @@ browserTest(
     await page.click('Import', 'dialog');
     await page.sees('The file has changed', 'dialog');
     expect(await client.get('new')).toBeUndefined();
+  },
+);
+
+browserTest(
+  'a double click or a held key confirms nothing, and a save loses no input',
+  async () => {
+    const { client, open } = await startMember();
+    await client.put('key', '{"a":1}');
+    const page = await open('#keys/key');
+    const saves: Route[] = [];
+    await page.tab.route('**/api/put?*', (route) => void saves.push(route));
+    await page.click('Edit');
+    await page.field('Value').fill('{"a":');
+    await page.click('Cancel');
+    await page.tab.locator('dialog .danger').dispatchEvent('click', { detail: 2 });
+    expect(await page.text('dialog')).toContain('Discard your changes?');
+    await page.click('Keep editing');
+
+    await page.tab.locator('.editor .primary').focus();
+    for (let i = 0; i < 2; i++) {
+      await page.tab.keyboard.down('Enter');
+      await page.sees('Save anyway');
+    }
+    await page.tab.keyboard.up('Enter');
+    await client.put('key', '{"a":2}');
+    await page.tab.locator('.conflict button').dispatchEvent('click', { detail: 2 });
+    expect(await page.field('Value').isEditable()).toBe(true);
+    expect(saves).toEqual([]);
+
+    await page.click('Replace this value');
+    await expect.poll(() => saves.length).toBe(1);
+    expect(await page.field('Value').isEditable()).toBe(false);
   },
 );

@@ -74,6 +74,10 @@ export class ConsolePage {
     return this.tab.evaluate('navigator.clipboard.readText()');
   }
 
+  asksBeforeReload(): Promise<boolean> {
+    return this.tab.evaluate(`!dispatchEvent(new Event('beforeunload', { cancelable: true }))`);
+  }
+
   /** Waits until the text is gone. */
   async misses(unwanted: string | RegExp, selector = 'body'): Promise<void> {
     await expect.poll(() => this.text(selector), { timeout: TIMEOUT_MS }).not.toMatch(unwanted);

@@ -39,7 +39,7 @@ export async function startMember() {
   });
   const open = async (place = '', ...flags: string[]): Promise<ConsolePage> =>
     (await openWindow(await ConsoleProcess.start(cluster.endpoints, '--write', ...flags)))(place);
-  return { client, open };
+  return { cluster, client, open };
 }
 
 export async function putMany(

@@ -1,4 +1,4 @@
-// Modal dialogs, the message after a change, and the question before an edit is discarded.
+// Modal dialogs, the message after a change, and the question before work is discarded.
 import { render, type ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { KeyText } from '../messages.ts';
@@ -7,6 +7,16 @@ import { countText, keyLabel } from './text.ts';
 const dialogs = document.body.appendChild(document.createElement('div'));
 const messages = document.body.appendChild(document.createElement('div'));
 messages.role = 'status';
+
+// A first click or key press can put a confirmation where its repetition lands.
+function ignoreRepetition(event: MouseEvent | KeyboardEvent): void {
+  const isRepeated = 'key' in event ? event.repeat && event.key === 'Enter' : event.detail > 1;
+  if (!isRepeated || !(event.target as Element).closest('dialog, .editor button')) return; // in the body
+  event.preventDefault();
+  event.stopPropagation();
+}
+for (const type of ['click', 'keydown'] as const)
+  document.body.addEventListener(type, ignoreRepetition, { capture: true });
 
 export function showDialog(dialog: ComponentChildren): void {
   render(null, dialogs);
@@ -69,6 +79,23 @@ export function Names(props: { keys: readonly KeyText[]; count: number; remarks?
   );
 }
 
+interface DiscardProps extends Omit<DialogProps, 'buttons'> {
+  readonly onDiscard: () => void;
+}
+
+export function DiscardDialog({ onDiscard, ...props }: DiscardProps) {
+  const discard = (): void => {
+    closeDialog();
+    onDiscard();
+  };
+  const button = (
+    <button class="danger" onClick={discard}>
+      Discard
+    </button>
+  );
+  return <Dialog {...props} buttons={button} />;
+}
+
 /** Set by the editor while it has changes. There is only one at a time. */
 export const unsaved: { discard?: (() => void) | undefined } = {};
 
@@ -77,19 +104,13 @@ export function afterDiscarding(leave: () => void): void {
   const { discard } = unsaved;
   if (discard === undefined) return leave();
   const proceed = (): void => {
-    closeDialog();
     unsaved.discard = undefined;
     discard();
     leave();
   };
-  const button = (
-    <button class="danger" onClick={proceed}>
-      Discard
-    </button>
-  );
   showDialog(
-    <Dialog title="Discard your changes?" cancel="Keep editing" buttons={button}>
+    <DiscardDialog title="Discard your changes?" cancel="Keep editing" onDiscard={proceed}>
       <p>The value that you edited has not been saved.</p>
-    </Dialog>,
+    </DiscardDialog>,
   );
 }

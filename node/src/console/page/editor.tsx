@@ -7,7 +7,7 @@ import { afterDiscarding, unsaved } from './dialog.tsx';
 import { ProblemBox } from './freshness.tsx';
 import { bytesFromBase64, read as bytesOf, write, type Notation } from './notation.ts';
 import { read, useRead } from './queries.ts';
-import { countText, keyFromLabel } from './text.ts';
+import { countText, keyFromLabel, keyLabel } from './text.ts';
 import { ValueView } from './value-view.tsx';
 
 const NOTATIONS = { text: 'Text', hex: 'Hex', base64: 'Base64' } as const;
@@ -64,6 +64,15 @@ function requireJson(text: string): void {
   }
 }
 
+function press(event: KeyboardEvent, save: () => void, cancel: () => void): void {
+  if (event.key === 'Enter' && (event.ctrlKey || event.metaKey) && !event.repeat) save();
+  if (event.key !== 'Escape' || event.isComposing) return;
+  // The same key press must not also close the panel, or the dialog that it opens.
+  event.stopPropagation();
+  event.preventDefault();
+  cancel();
+}
+
 export function Editor({ edited, current, onClose }: EditorProps) {
   const draft = useDraft(edited);
   const [name, setName] = useState('');
@@ -90,33 +99,32 @@ export function Editor({ edited, current, onClose }: EditorProps) {
     draft.ifValid((body) => change.start({ parameters: { key, expected: revision }, body }));
   const save = (): void => void (change.isRunning || saveOver(expected));
   const cancel = (): void => afterDiscarding(() => onClose());
-  const press = (event: KeyboardEvent): void => {
-    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey) && !event.repeat) save();
-    if (event.key !== 'Escape' || event.isComposing) return;
-    // The same key press must not also close the panel, or the dialog that it opens.
-    event.stopPropagation();
-    event.preventDefault();
-    cancel();
-  };
   return (
-    <div class="editor" ref={form} onKeyDown={press}>
+    <div class="editor" ref={form} onKeyDown={(event) => press(event, save, cancel)}>
       {edited === undefined && (
         <input
           placeholder="Key name"
           aria-label="Key name"
+          readOnly={change.isRunning}
           onInput={({ currentTarget }) => setName(currentTarget.value)}
         />
       )}
       <textarea
         spellcheck={false}
         aria-label="Value"
+        readOnly={change.isRunning}
         value={draft.text}
         onInput={({ currentTarget }) => draft.type(currentTarget.value)}
       />
       {draft.message && <ProblemBox problem={{ kind: 'request', message: draft.message }} />}
       {failure && <ProblemBox problem={failure} />}
       {other && (other.stored?.modRevision ?? 0) !== expected && !change.isRunning && (
-        <Conflict other={other.stored} hadLease={Boolean(edited?.lease)} onSave={saveOver} />
+        <Conflict
+          name={key}
+          other={other.stored}
+          hadLease={Boolean(edited?.lease)}
+          onSave={saveOver}
+        />
       )}
       <div class="buttons">
         <Choice
@@ -126,12 +134,7 @@ export function Editor({ edited, current, onClose }: EditorProps) {
           onChange={draft.convert}
         />
         <button onClick={cancel}>Cancel</button>
-        {/* The second click of a double click must not confirm the first one's warning. */}
-        <button
-          class="primary"
-          disabled={change.isRunning}
-          onClick={({ detail }) => detail < 2 && save()}
-        >
+        <button class="primary" disabled={change.isRunning} onClick={save}>
           {draft.isWarned ? 'Save anyway' : 'Save'}
         </button>
       </div>
@@ -140,19 +143,20 @@ export function Editor({ edited, current, onClose }: EditorProps) {
 }
 
 interface ConflictProps {
+  readonly name: KeyText;
   readonly other: StoredKey | undefined;
   readonly hadLease: boolean;
   readonly onSave: (expected: number) => void;
 }
 
-function Conflict({ other, hadLease, onSave }: ConflictProps) {
+function Conflict({ name, other, hadLease, onSave }: ConflictProps) {
   const revision = other?.modRevision ?? 0;
   return (
     <div class="conflict">
       <div class="bar">
         {other
-          ? `The key was changed in the meantime. This is its value at revision ${countText(revision)}.`
-          : 'The key was deleted in the meantime.'}
+          ? `The key ${keyLabel(name)} was changed in the meantime. This is its value at revision ${countText(revision)}.`
+          : `The key ${keyLabel(name)} was deleted in the meantime.`}
         {!other?.isKubernetes && (
           <button onClick={() => onSave(revision)}>
             {other ? 'Replace this value' : `Create it again${hadLease ? ', without a lease' : ''}`}

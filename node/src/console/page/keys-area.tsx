@@ -19,6 +19,12 @@ const MODES = {
 } as const;
 type Mode = keyof typeof MODES;
 
+function toggled(selected: ReadonlyMap<string, Entry>, entry: Entry): Map<string, Entry> {
+  const next = new Map(selected);
+  if (!next.delete(idOf(entry))) next.set(idOf(entry), entry);
+  return next;
+}
+
 export function KeysArea({ argument: chosen }: { argument: KeyText }) {
   const [root, setRoot] = useState('');
   // The most recently opened folder, to which a search can be restricted.
@@ -52,11 +58,7 @@ export function KeysArea({ argument: chosen }: { argument: KeyText }) {
     else if (mode === 'name') openKey(text);
     else setSearch({ where: mode, text, root, folder, submittedMs: Date.now() });
   };
-  const select = (entry: Entry): void => {
-    const next = new Map(selected);
-    if (!next.delete(idOf(entry))) next.set(idOf(entry), entry);
-    setSelected(next);
-  };
+  const select = (entry: Entry): void => setSelected(toggled(selected, entry));
   const handlers = { onSelect: select, onKey: openKey, onFolder: setFolder, onRoot: showTree };
   return (
     <>
@@ -80,12 +82,7 @@ export function KeysArea({ argument: chosen }: { argument: KeyText }) {
           />
         )}
         <div class="results" hidden={search !== undefined}>
-          {root !== '' && (
-            <div class="state">
-              <bdi>Prefix {keyLabel(root)}</bdi>
-              <button onClick={() => showTree('')}>Show all keys</button>
-            </div>
-          )}
+          {root !== '' && <RootBar root={root} onClear={() => showTree('')} />}
           <KeyTree key={root} root={root} chosen={chosen} selected={selected} {...handlers} />
         </div>
       </section>
@@ -94,6 +91,13 @@ export function KeysArea({ argument: chosen }: { argument: KeyText }) {
     </>
   );
 }
+
+const RootBar = ({ root, onClear }: { root: KeyText; onClear: () => void }) => (
+  <div class="state">
+    <bdi>Prefix {keyLabel(root)}</bdi>
+    <button onClick={onClear}>Show all keys</button>
+  </div>
+);
 
 function SearchForm({ onSubmit }: { onSubmit: (mode: Mode, text: KeyText) => void }) {
   const [mode, setMode] = useState<Mode>('key');
