@@ -1,5 +1,9 @@
 // Live, Leases and Usage count what they leave out, and name things for what they are.
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'vitest';
+import { BINARY } from '../support/binary.ts';
+import { run } from '../support/process.ts';
 import { browserTest, putMany, startMember } from './support/fixture.ts';
 
 browserTest('Live counts what a pause hides, and what it no longer lists', async () => {
@@ -17,6 +21,13 @@ browserTest('Live counts what a pause hides, and what it no longer lists', async
   await page.click('Pause');
   await page.field('Key prefix').fill('other/');
   await page.click('Watch');
+  await page.click('Stay paused', 'dialog');
+  await expect.poll(() => page.field('Key prefix').inputValue()).toBe('');
+  await page.sees('new/26999', '.list');
+  expect(await page.asksBeforeReload()).toBe(true);
+  await page.field('Key prefix').fill('other/');
+  await page.click('Watch');
+  await page.click('Discard', 'dialog');
   await page.sees('No changes yet');
   expect(await page.text('.list')).toBe('');
 });
@@ -41,18 +52,46 @@ browserTest('Live continues its list after Back, and reports a gap', async () =>
   await page.sees(/revisions? (was|were) compacted before being read[^]*third[^]*second/);
 });
 
+browserTest('Live reports a restore, and marks the changes that it undid', async () => {
+  const { cluster, client, open } = await startMember();
+  const { name, dataDir, peerUrl, clientUrl } = cluster.member(0);
+  const binnacle = async (args: string[]) =>
+    expect(await run(BINARY, args)).toMatchObject({ code: 0 });
+  const file = join(cluster.directory, 'snapshot.db');
+  const page = await open('#live/');
+  await page.sees('No changes yet');
+  for (const key of ['a', 'b']) await client.put(key, 'kept');
+  await binnacle(['ctl', 'snapshot', 'save', file, `--endpoints=${clientUrl}`]);
+  await client.delete('a');
+  await client.put('c', 'lost');
+  await page.sees('4 changes');
+
+  await cluster.member(0).kill();
+  rmSync(dataDir, { recursive: true });
+  await binnacle([
+    ...['util', 'snapshot', 'restore', file, `--data-dir=${dataDir}`, `--name=${name}`],
+    ...[`--initial-cluster=${name}=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`],
+  ]);
+  cluster.member(0).start();
+  await page.sees(/The cluster was restored.* 2 listed changes were undone/, '.state');
+  await client.put('d', 'later');
+  await page.sees('later', '.list');
+  expect(await page.text('.state')).not.toContain('compacted');
+  expect(await page.tab.locator('.undone .name').allInnerTexts()).toEqual(['c', 'a']);
+});
+
 browserTest('Leases tells locks from other keys, and follows a revocation', async () => {
   const { client, open } = await startMember();
   const grant = async () => (await client.leases.grant(600)).id;
-  const join = async (name: string, value = ''): Promise<bigint> => {
+  const enter = async (name: string, value = ''): Promise<bigint> => {
     const lease = await grant();
     await client.put(`${name}/${lease.toString(16)}`, value, { lease });
     return lease;
   };
-  const [holder, waiter] = [await join('zone'), await join('zone')];
+  const [holder, waiter] = [await enter('zone'), await enter('zone')];
   await putMany(client, 60, (i) => `attached/${i}`, holder);
-  await join('zone/nested');
-  for (const address of ['10.0.0.1', '10.0.0.2']) await join('services', address);
+  await enter('zone/nested');
+  for (const address of ['10.0.0.1', '10.0.0.2']) await enter('services', address);
   await Promise.all(Array.from({ length: 2_000 }, grant));
 
   const page = await open(`#leases/${holder.toString(16)}`);
@@ -72,7 +111,7 @@ browserTest('Leases tells locks from other keys, and follows a revocation', asyn
   await page.click('Revoke', 'dialog');
   await page.sees('62 keys were deleted.');
   await page.sees(`${second} (holder)`);
-  await join('zone');
+  await enter('zone');
   await client.leases.revoke(waiter);
   await page.misses(second!);
   await page.sees(/nested\/\w+ \(an older key[^]*lease \w+ \(waiting\)$/, card('zone/'));

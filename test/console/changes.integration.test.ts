@@ -21,6 +21,7 @@ browserTest('a write that the page has not shown is not deleted', async () => {
   await page.click('Delete …');
   await page.click('Delete', 'dialog');
   await page.sees('0 keys were deleted. 1 key not deleted: changed by another client', 'dialog');
+  await page.sees(/^key\s+changed/, 'dialog .names');
   expect((await client.get('key'))?.text()).toBe('unseen');
 });
 
@@ -42,7 +43,7 @@ browserTest(
     await page.tab.locator('.row[title="app/"] input').check();
     await page.click('Delete …');
     await page.click('Delete', 'dialog');
-    await page.sees(/1,000 keys were deleted[^]*does not have permission/, 'dialog');
+    await page.sees(/1,000 keys were deleted[^]*write permission on the key app\/11000/, 'dialog');
     await page.sees(/app\/\s+4,000\s+11000/, '[role=tree]');
   },
 );

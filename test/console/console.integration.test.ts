@@ -282,46 +282,4 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
     await page.tab.close();
     await console.stop();
   });
-
-  test('a user with limited permissions is shown what they can read, and gets errors elsewhere', async () => {
-    await using server = await TestServer.start();
-    using root = new Client({ endpoints: [server.endpoint] });
-    await root.put('app/a', 'mine');
-    await root.put('secret', 'not mine');
-    await root.auth.addUser('root', 'r');
-    await root.auth.grantRole('root', 'root');
-    await root.auth.addUser('alice', 'a');
-    await root.auth.addRole('app');
-    await root.auth.grantPermission('app', 'read', 'app/', { prefix: true });
-    await root.auth.grantRole('alice', 'app');
-    await root.auth.enable();
-    const console = await ConsoleProcess.start([server.endpoint], '--user=alice:a', '--write');
-    const page = await ConsolePage.open(browser, console.url);
-    await page.sees('User alice does not have permission');
-    await page.click('app/');
-    await page.click('app/a');
-    await page.sees('mine', '.value');
-    await page.click('Edit');
-    await page.field('Value').fill('more');
-    await page.click('Save');
-    await page.sees('does not have permission');
-    await page.click('Cancel');
-    await page.click('Discard');
-    await page.search('Value contains', 'mine');
-    await page.sees('1 found in 1 key that you can read');
-    for (const area of ['Usage', 'Live']) {
-      await page.click(area);
-      await page.sees('does not have permission');
-    }
-    await page.click('Health');
-    await page.sees('Members');
-    await page.tab.close();
-    await console.stop();
-
-    const anonymous = await ConsoleProcess.start([server.endpoint]);
-    const health = await ConsolePage.open(browser, `${anonymous.url}#health/`);
-    await health.sees('is up, but the cluster cannot be checked without a valid login');
-    await health.tab.close();
-    await anonymous.stop();
-  });
 });

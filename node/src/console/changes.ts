@@ -1,7 +1,9 @@
 // Writes one key, provided that it has not changed since the page displayed it.
 import { isEtcdError } from '../base/errors.ts';
 import { compare, op, type Client } from '../client/index.ts';
-import { keyLabel } from './key-text.ts';
+import { keyEntries, needing, READ_WRITE } from './denials.ts';
+import { keyLabel } from './key-label.ts';
+import { keyText } from './key-text.ts';
 import { RequestError } from './parameters.ts';
 
 export interface Put {
@@ -30,12 +32,13 @@ export async function putKey(
     .if(compare.modRevision(key, '=', expected))
     .thenDo(op.put(key, value, expected > 0 ? { ignoreLease: true } : { lease }))
     .elseDo(op.get(key, { keysOnly: true }))
-    .commit({ signal });
+    .commit({ signal })
+    .catch(needing(READ_WRITE, keyEntries([key])));
   if (result.succeeded) return;
   const [present] = result.results[0].kvs;
   throw new RequestError(
     'changed',
-    changedText(keyLabel(key), expected, present?.modRevision),
+    changedText(nameOf(key), expected, present?.modRevision),
     'Nothing was saved. Review the current value and try again.',
   );
 }
@@ -47,13 +50,15 @@ export async function restoreKey(
 ): Promise<void> {
   const old = await client.get(key, { revision, signal });
   if (old === undefined)
-    throw new RequestError('request', 'The key did not exist at that revision.');
+    throw new RequestError('request', `${nameOf(key)} did not exist at revision ${revision}.`);
   const put = { key, value: old.value, expected, lease: dropsLease ? 0n : old.lease };
   await putKey(client, put, signal).catch((error: unknown) => {
     if (!isEtcdError(error, 'LeaseNotFound')) throw error;
-    throw new RequestError('changed', 'The lease of the key has expired in the meantime.');
+    throw new RequestError('changed', `The lease of ${nameOf(key)} has expired in the meantime.`);
   });
 }
+
+const nameOf = (key: Uint8Array): string => keyLabel(keyText(key));
 
 function changedText(name: string, expected: number, present: number | undefined): string {
   if (present === undefined) return `${name} was deleted in the meantime.`;

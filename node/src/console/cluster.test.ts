@@ -153,7 +153,7 @@ test('a lock waits for an older key of a nested name', async () => {
     keys.push(`${name}/${lease.toString(16)}`);
     await client.put(keys.at(-1)!, '', { lease });
   }
-  const { queues } = await leasesOf(client, undefined, signal);
+  const { queues } = await leasesOf(reads, { wanted: undefined, user: '' }, signal);
   expect(queues.map(({ name, entries }) => [name, entries.map(({ key }) => key)])).toEqual([
     ['/jobs/', keys],
     ['/jobs/backup/', keys.slice(0, 1)],
@@ -188,4 +188,14 @@ test('sizes add up', async () => {
   expect(sizes.map(({ prefix, keys }) => [prefix, keys]).sort()).toEqual([
     ...['many/0/', 'many/1/', 'many/2/', 'many/3/'].map((prefix) => [prefix, 1_000]),
   ]);
+});
+
+test('an import names the key that another client writes at the same moment', async () => {
+  const { revision } = await client.put('raced/b', 'old');
+  const file = (async function* () {
+    yield Buffer.from('{"key":"raced/a","value":"v"}\n{"key":"raced/b","value":"v"}\n');
+  })();
+  const beforeReplacing = async () => void (await client.put('raced/b', 'theirs'));
+  const done = allOf(importKeys(client, { file, revision, beforeReplacing }, signal));
+  await expect(done).rejects.toThrow('Another client is writing raced/b');
 });

@@ -6,13 +6,15 @@ import {
   type ImportLine,
   type ImportOptions,
 } from '../key-import/index.ts';
-import type { ChangeReport } from './messages.ts';
+import { DeniedError, keyEntries } from './denials.ts';
+import type { ChangeReport, KeyText } from './messages.ts';
 
 /**
  * A file up to this size is held in memory and checked again before the first write; a larger one
  * relies on its preview.
  */
 const RECHECKED_BYTES = 16 * 1024 * 1024;
+const MAX_NAMED = 200;
 
 export interface UploadOptions extends ImportOptions {
   readonly file: AsyncIterable<Uint8Array>;
@@ -35,18 +37,29 @@ export async function* writeImport(
   signal: AbortSignal,
 ): AsyncGenerator<ChangeReport, void, void> {
   let conflicts = 0;
+  const conflicting: KeyText[] = [];
   for await (const { added, replaced, changed, expired } of importKeys(client, options, signal)) {
     conflicts += changed.length;
-    yield { changed: added + replaced, conflicts, expired: options.keepsExpired ? 0 : expired };
+    conflicting.push(...changed.slice(0, MAX_NAMED - conflicting.length));
+    yield {
+      changed: added + replaced,
+      conflicts,
+      conflicting,
+      expired: options.keepsExpired ? 0 : expired,
+    };
   }
 }
 
-/** @throws ImportError */
+/** @throws ImportError, DeniedError */
 export async function* importKeys(
   client: Client,
-  options: UploadOptions,
+  upload: UploadOptions,
   signal: AbortSignal,
 ): AsyncGenerator<ImportLine, void, void> {
+  const options: UploadOptions = {
+    ...upload,
+    deniedError: (access, keys) => new DeniedError([access], keyEntries(keys)),
+  };
   if (options.revision === 0) return yield* runImport(client, options.file, options, signal);
   const { whole, chunks } = await readAhead(options.file);
   if (whole !== undefined) {

@@ -17,7 +17,7 @@ export class Jobs {
   async run(
     id: string,
     reports: AsyncIterable<unknown>,
-    explain: (error: unknown) => Problem,
+    explain: (error: unknown) => Promise<Problem>,
   ): Promise<JobResult<unknown>> {
     const job: Running = { report: undefined, isStopped: false };
     this.#running.set(id, job);
@@ -25,7 +25,7 @@ export class Jobs {
       for await (job.report of reports) if (job.isStopped) break;
       return job;
     } catch (error) {
-      return { ...job, failure: explain(error) };
+      return { ...job, failure: await explain(error) };
     } finally {
       this.#running.delete(id);
     }

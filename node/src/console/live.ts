@@ -1,12 +1,13 @@
 // Reads the changes after a revision. The page polls, because a browser has only six connections
 // for all its tabs, and because it can then continue from any revision.
+import { REVISION_BUMP } from '../base/revision-bump.ts';
 import { textFromUtf8 } from '../base/text.ts';
 import { WatchCompactedError } from '../client/errors.ts';
-import type { WatchEvent } from '../client/index.ts';
+import { op, type Client, type WatchEvent } from '../client/index.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { eventsUpTo } from './events.ts';
 import { factsOf } from './key.ts';
-import type { Changes, LiveEvent } from './messages.ts';
+import type { Changes, LiveEvent, ModRevisions } from './messages.ts';
 import { firstKey } from './tree.ts';
 import { kubernetesObjectOf } from './value.ts';
 
@@ -15,6 +16,10 @@ const PREVIEW_BYTES = 160;
 /** Per response. */
 const MAX_EVENTS = 5_000;
 const MAX_WAIT_MS = 2_000;
+/** A restore skips REVISION_BUMP revisions, less those that it did not know to have been issued. */
+const MIN_RESTORE_GAP = REVISION_BUMP / 2;
+/** etcd allows 128 operations per transaction. */
+const BATCH = 100;
 
 /** @param after 0 starts at the current revision */
 export async function changesAfter(
@@ -27,9 +32,10 @@ export async function changesAfter(
   await reads.range(firstKey(prefix), { countOnly: true, signal }, view);
   const { revision: latest, isStale } = view;
   const events: LiveEvent[] = [];
-  const result = { events, latest, isStale, compacted: 0 };
+  const result = { events, latest, isStale, compacted: 0, isRestored: false };
+  if (after === 0) return { ...result, revision: latest };
   // A lower revision is that of a restored cluster, or without a quorum that of a lagging member.
-  if (after === 0 || (latest < after && !isStale)) return { ...result, revision: latest };
+  if (latest < after && !isStale) return { ...result, revision: latest, isRestored: true };
 
   let revision = after;
   const limited = AbortSignal.any([signal, AbortSignal.timeout(MAX_WAIT_MS)]);
@@ -44,8 +50,27 @@ export async function changesAfter(
   } catch (error) {
     if (!(error instanceof WatchCompactedError)) throw error;
     const { compactRevision } = error;
-    return { ...result, revision: compactRevision, compacted: compactRevision - revision };
+    const gap = compactRevision - revision;
+    const isRestored = gap >= MIN_RESTORE_GAP;
+    return { ...result, revision: compactRevision, compacted: isRestored ? 0 : gap, isRestored };
   }
+}
+
+export async function modRevisionsOf(
+  client: Client,
+  keys: readonly Uint8Array[],
+  revision: number,
+  signal: AbortSignal,
+): Promise<ModRevisions> {
+  const modRevisions: number[] = [];
+  for (let i = 0; i < keys.length; i += BATCH) {
+    const { results } = await client
+      .txn()
+      .thenDo(...keys.slice(i, i + BATCH).map((key) => op.get(key, { revision, keysOnly: true })))
+      .commit({ signal });
+    modRevisions.push(...results.map(({ kvs }) => kvs[0]?.modRevision ?? 0));
+  }
+  return { modRevisions };
 }
 
 const eventOf = async ({ type, kv }: WatchEvent): Promise<LiveEvent> => ({

@@ -191,6 +191,8 @@ export interface ChangeReport {
   readonly changed: number;
   /** Skipped, because another client wrote them after they were displayed. */
   readonly conflicts?: number;
+  /** The first of those keys. */
+  readonly conflicting?: readonly KeyText[];
   /** Skipped, because their lease no longer exists. */
   readonly expired?: number;
 }
@@ -215,6 +217,13 @@ export interface Changes extends Read {
   readonly latest: number;
   /** The number of revisions that were compacted before they could be read. */
   readonly compacted: number;
+  /** The cluster was restored, and continues at `revision`. */
+  readonly isRestored: boolean;
+}
+
+export interface ModRevisions {
+  /** One for each requested key, or 0 if it did not exist. */
+  readonly modRevisions: readonly number[];
 }
 
 export interface LeaseFacts {
@@ -243,6 +252,8 @@ export interface Leases {
   readonly leases: readonly LeaseFacts[];
   /** Leases beyond the limit, or with keys that the user may not read. */
   readonly unread: number;
+  /** The leases were found through the keys that the user may read, and list only those. */
+  readonly isRestricted: boolean;
   readonly queues: readonly Queue[];
   readonly queueCount: number;
 }

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { partsWithin, type KeyRange } from './rights.ts';
+import { covers, partsWithin, type KeyRange } from './rights.ts';
 
 /** An end of 0 is open. */
 const range = fc
@@ -17,6 +17,17 @@ test('the parts contain each wanted and readable key once, and no other', async 
     );
     for (let n = 1; n <= 10; n++)
       expect(parts.filter(has(n))).toHaveLength(Number(has(n)(wanted) && readable.some(has(n))));
+  });
+  await fc.assert(property);
+});
+
+test('ranges cover another one exactly if they contain each of its keys', async () => {
+  const keys = Array.from({ length: 10 }, (_, i) => i + 1);
+  const property = fc.property(range, fc.array(range), (wanted, permitted) => {
+    const needed = keys.filter((n) => has(n)(wanted));
+    fc.pre(needed.length > 0);
+    const sorted = permitted.toSorted((a, b) => a.key[0]! - b.key[0]!);
+    expect(covers(sorted, wanted)).toBe(needed.every((n) => permitted.some(has(n))));
   });
   await fc.assert(property);
 });

@@ -1,4 +1,4 @@
-// Finds what a user with limited permissions can read.
+// Finds what a user with limited permissions can read and write.
 import { keyAfter } from '../base/bytes.ts';
 import type { Client } from '../client/index.ts';
 import { prefixEnd } from '../client/keys.ts';
@@ -11,16 +11,19 @@ export interface KeyRange {
   readonly rangeEnd: Uint8Array;
 }
 
+export type Access = 'read' | 'write';
+
 /** Sorted by their start. Users are allowed to query their own roles. */
-export async function readableRanges(
+export async function permittedRanges(
   client: Client,
   user: string,
+  wanted: Access,
   signal: AbortSignal,
 ): Promise<KeyRange[]> {
   const found: KeyRange[] = [];
   for (const role of user === '' ? [] : await client.auth.rolesOf(user, { signal }))
     for (const { access, key, rangeEnd } of await client.auth.permissionsOf(role, { signal }))
-      if (access !== 'write')
+      if (access === wanted || access === 'readwrite')
         found.push({ key, rangeEnd: rangeEnd.length === 0 ? keyAfter(key) : rangeEnd });
   return found.sort((a, b) => Buffer.compare(a.key, b.key));
 }
@@ -48,4 +51,15 @@ export function partsWithin(wanted: KeyRange, ranges: readonly KeyRange[]): KeyR
     from = rangeEnd;
   }
   return parts;
+}
+
+/** Whether the sorted ranges leave no gap in `wanted`. */
+export function covers(ranges: readonly KeyRange[], wanted: KeyRange): boolean {
+  let reached = wanted.key;
+  for (const { key, rangeEnd } of partsWithin(wanted, ranges)) {
+    if (Buffer.compare(key, reached) !== 0) return false;
+    if (Buffer.compare(rangeEnd, wanted.rangeEnd) === 0) return true;
+    reached = rangeEnd;
+  }
+  return false;
 }

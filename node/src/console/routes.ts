@@ -3,17 +3,18 @@ import { buffer, text } from 'node:stream/consumers';
 import { parseId } from '../base/ids.ts';
 import { putKey, restoreKey } from './changes.ts';
 import type { ClusterReads } from './cluster-reads.ts';
+import { detailedProblemOf } from './denials.ts';
 import { differenceOf, earlierVersions, versionsOf } from './history.ts';
 import { previewImport, writeImport } from './import.ts';
 import type { Jobs } from './jobs.ts';
 import { keyResponse } from './key.ts';
-import { leasesOf, previewRevocation, revokeLease } from './leases.ts';
-import { changesAfter } from './live.ts';
+import { leasesOf } from './leases.ts';
+import { changesAfter, modRevisionsOf } from './live.ts';
 import type { About, ChangeReport } from './messages.ts';
 import type { ConsoleOptions } from './options.ts';
-import { RequestError, type Parameters } from './parameters.ts';
-import { problemOf } from './problems.ts';
-import { prefixesIn, readableRanges } from './rights.ts';
+import { Parameters, RequestError } from './parameters.ts';
+import { previewRevocation, revokeLease } from './revocation.ts';
+import { permittedRanges, prefixesIn } from './rights.ts';
 import { searchKeys } from './search.ts';
 import { deleteEntries, entriesFrom, exportEntries, previewDeletion } from './selection.ts';
 import { countsOf, levelOf } from './tree.ts';
@@ -49,7 +50,7 @@ const job = (run: Route['run']): Route => ({
   method: 'POST',
   run: once((parameters, context) =>
     context.jobs.run(parameters.text('job'), run(parameters, context), (error) =>
-      problemOf(error, context.user),
+      detailedProblemOf(error, parameters, context),
     ),
   ),
 });
@@ -73,7 +74,7 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   }),
   quorum: read((_, { reads }) => reads.view()),
   rights: read(async (_, { client, user, signal }) => ({
-    prefixes: prefixesIn(await readableRanges(client, user, signal)),
+    prefixes: prefixesIn(await permittedRanges(client, user, 'read', signal)),
   })),
   tree: read((parameters, { reads, signal }) => {
     const [from, to] = [parameters.optionalKey('from'), parameters.optionalKey('to')];
@@ -105,10 +106,17 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   changes: read((parameters, { reads, signal }) =>
     changesAfter(reads, parameters.key('prefix'), parameters.count('after', 0), signal),
   ),
-  leases: read(async (parameters, { client, reads, signal }) => {
+  'mod-revisions': {
+    method: 'POST',
+    run: once(async (parameters, { client, body, signal }) => {
+      const keys = new Parameters(await text(body)).keys('keys');
+      return modRevisionsOf(client, keys, parameters.count('revision'), signal);
+    }),
+  },
+  leases: read(async (parameters, { reads, user, signal }) => {
     if ((await reads.view()).isStale)
       throw new RequestError('quorum', 'There is no quorum, and only a leader knows the TTLs.');
-    return leasesOf(client, parseId(parameters.text('wanted')), signal);
+    return leasesOf(reads, { wanted: parseId(parameters.text('wanted')), user }, signal);
   }),
   lease: read(async (parameters, { client, signal }) => ({
     exists: (await client.leases.timeToLive(leaseIn(parameters), { signal })).ttl >= 0,

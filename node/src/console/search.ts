@@ -7,7 +7,7 @@ import { prefixEnd } from '../client/keys.ts';
 import type { ClusterReads, View } from './cluster-reads.ts';
 import { keyText } from './key-text.ts';
 import type { SearchLine } from './messages.ts';
-import { partsWithin, readableRanges, type KeyRange } from './rights.ts';
+import { partsWithin, permittedRanges, type KeyRange } from './rights.ts';
 import { firstKey } from './tree.ts';
 
 /** Per response; the page requests more as needed. */
@@ -69,7 +69,7 @@ async function rangesToSearch(
   };
   return countIn([whole]).catch(async (error: unknown) => {
     if (!isEtcdError(error, 'PermissionDenied')) throw error;
-    const readable = await readableRanges(reads.client, user, signal);
+    const readable = await permittedRanges(reads.client, user, 'read', signal);
     if (readable.length === 0) throw error;
     return countIn(partsWithin(whole, readable));
   });

@@ -3,6 +3,7 @@ import { lineOf } from '../client/export.ts';
 import { compare, op, type Client, type KeyValue } from '../client/index.ts';
 import { prefixEnd } from '../client/keys.ts';
 import type { ClusterReads, View } from './cluster-reads.ts';
+import { keyEntries, needing, READ_WRITE } from './denials.ts';
 import { keyBytes, keyText } from './key-text.ts';
 import type { ChangeReport, DeletePreview, Entry, KeyText } from './messages.ts';
 import { RequestError } from './parameters.ts';
@@ -35,19 +36,20 @@ async function* keysOf(
   entries: readonly Entry[],
   { view, keysOnly, signal }: { view: View; keysOnly: boolean; signal: AbortSignal },
 ): AsyncGenerator<readonly KeyValue[], void, void> {
-  for (const { kind, key: name } of entries) {
-    const key = keyBytes(name);
-    if (kind === 'key') {
+  for (const entry of entries) {
+    const key = keyBytes(entry.key);
+    try {
+      if (entry.kind === 'folder') {
+        yield* reads.slices({ key, rangeEnd: prefixEnd(key), keysOnly, view, signal });
+        continue;
+      }
       // Read the latest revision, because the preview's may be compacted before the user confirms.
-      const { kvs, revision } = await reads.range(
-        key,
-        { keysOnly, signal },
-        { ...view, revision: 0 },
-      );
+      const latest = { ...view, revision: 0 };
+      const { kvs, revision } = await reads.range(key, { keysOnly, signal }, latest);
       view.revision ||= revision;
       yield kvs;
-    } else {
-      yield* reads.slices({ key, rangeEnd: prefixEnd(key), keysOnly, view, signal });
+    } catch (error) {
+      needing(['read'], [entry])(error);
     }
   }
 }
@@ -74,7 +76,9 @@ export async function previewDeletion(
   let count = 0;
   for (const { kind, key } of entries) {
     const options = { prefix: kind === 'folder', limit: MAX_NAMED, keysOnly: true, signal };
-    const page = await reads.range(keyBytes(key), options, view);
+    const page = await reads
+      .range(keyBytes(key), options, view)
+      .catch(needing(['read'], [{ kind, key }]));
     count += page.count;
     keys.push(...page.kvs.slice(0, MAX_NAMED - keys.length).map((kv) => keyText(kv.key)));
   }
@@ -92,7 +96,7 @@ export async function* deleteEntries(
   signal: AbortSignal,
 ): AsyncGenerator<ChangeReport, void, void> {
   const view = { revision, isStale: false };
-  const report = { changed: 0, conflicts: 0 };
+  const report = { changed: 0, conflicts: 0, conflicting: new Array<KeyText>() };
   for await (const kvs of keysOf(reads, entries, { view, keysOnly: true, signal }))
     for (let i = 0; i < kvs.length; i += BATCH) {
       const keys = kvs.slice(i, i + BATCH).map(({ key }) => key);
@@ -101,8 +105,8 @@ export async function* deleteEntries(
       yield report;
       for (const key of count === undefined ? keys : []) {
         const one = await deleteUnchanged(client, [key], revision, signal);
-        if (one === undefined) report.conflicts++;
-        else report.changed += one;
+        if (one !== undefined) report.changed += one;
+        else if (report.conflicts++ < MAX_NAMED) report.conflicting.push(keyText(key));
         yield report;
       }
     }
@@ -122,7 +126,8 @@ async function deleteUnchanged(
     .txn()
     .if(...keys.map((key) => compare.modRevision(key, '<', revision + 1)))
     .thenDo(...keys.map((key) => op.delete(key)))
-    .commit({ signal });
+    .commit({ signal })
+    .catch(needing(READ_WRITE, keyEntries(keys)));
   if (!result.succeeded) return undefined;
   return result.results.reduce((sum, { deleted }) => sum + deleted, 0);
 }

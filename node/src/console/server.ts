@@ -8,13 +8,13 @@ import { finished } from 'node:stream/promises';
 import { http } from '../platform/http.ts';
 import { PAGE_HEADERS, admit, type Address } from './admission.ts';
 import { ClusterReads } from './cluster-reads.ts';
+import { detailedProblemOf } from './denials.ts';
 import { Jobs } from './jobs.ts';
 import type { ConsoleOptions } from './options.ts';
 import { Outage } from './outage.ts';
 import { pageFile } from './page-files.ts';
 import { PAGE_TYPES } from './page-types.ts';
 import { Parameters, RequestError } from './parameters.ts';
-import { problemOf } from './problems.ts';
 import { ROUTES, type Context } from './routes.ts';
 
 const HOST = '127.0.0.1';
@@ -97,6 +97,8 @@ async function handleCall(
     const text = typeof value === 'string' ? value : `${JSON.stringify(value)}\n`;
     if (!response.write(text)) await once(response, 'drain', { signal });
   };
+  const context = { ...deps, signal, body };
+  let parameters: Parameters | undefined;
   try {
     const route = ROUTES[name];
     if (route === undefined) throw new RequestError('request', `unknown route ${name}`);
@@ -108,12 +110,11 @@ async function handleCall(
         'This console is read-only.',
         'To change keys, restart it with: binnacle console --write',
       );
-    const context = { ...deps, signal, body };
-    const parameters = new Parameters(decodeURIComponent(query));
+    parameters = new Parameters(decodeURIComponent(query));
     for await (const value of route.run(parameters, context)) await send(value);
   } catch (error) {
     if (signal.aborted) return;
-    const problem = await deps.outage.explain(problemOf(error, deps.user));
+    const problem = await deps.outage.explain(await detailedProblemOf(error, parameters, context));
     if (!response.headersSent)
       response.writeHead(STATUS[problem.kind], { 'content-type': 'application/x-ndjson' });
     response.write(`${JSON.stringify({ problem })}\n`);

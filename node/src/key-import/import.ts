@@ -38,6 +38,8 @@ export interface ImportOptions extends FileOptions {
   readonly isReadOnly?: boolean;
   /** Is given the values that the next transaction replaces, except those that the import wrote. */
   readonly beforeReplacing?: ((values: readonly KeyValue[]) => Promise<void>) | undefined;
+  /** Replaces the cluster's error, which does not name the keys of a denied transaction. */
+  readonly deniedError?: (access: 'read' | 'write', keys: readonly Uint8Array[]) => Error;
 }
 
 interface Change {
@@ -84,15 +86,20 @@ class Import {
 
   async *#batch(items: readonly Item[], attempts = 3): AsyncGenerator<ImportLine, void, void> {
     let changes: Change[];
+    let writes: Change[] | undefined;
     try {
       changes = await this.#plan(items);
-      const writes = changes.filter((change) => this.#isWritten(change));
+      writes = changes.filter((change) => this.#isWritten(change));
       if (writes.length > 0)
         await (this.#options.revision === 0 ? this.#check(writes) : this.#write(writes));
     } catch (error) {
       // A lease has expired since it was looked up.
       if (isEtcdError(error, 'LeaseNotFound') && attempts > 1)
         return yield* this.#batch(items, attempts - 1);
+      if (isEtcdError(error, 'PermissionDenied')) {
+        const keys = (writes?.map(({ item }) => item) ?? items).map(({ key }) => key);
+        throw this.#options.deniedError?.(writes === undefined ? 'read' : 'write', keys) ?? error;
+      }
       if (!isTooLarge(error) && !isEtcdError(error, 'TooManyOps')) throw error;
       if (items.length === 1) throw tooLarge(items[0]!);
       yield* this.#batch(items.slice(0, items.length >> 1));
@@ -179,13 +186,24 @@ class Import {
       .if(...unchanged)
       .thenDo(...puts)
       .commit(this.#call);
-    if (!result.succeeded)
-      throw new ImportError(
-        'conflict',
-        'Another client is writing the same keys.',
-        `The keys before ${placeText(changes[0]!.item.place)} were imported. Import the file again for the rest.`,
-      );
+    if (!result.succeeded) throw await this.#conflictIn(changes);
     this.#ownRevisions.add(result.revision);
+  }
+
+  /** Reads the keys again, because an else branch would make each write request larger. */
+  async #conflictIn(changes: readonly Change[]): Promise<ImportError> {
+    const { results } = await this.#client
+      .txn()
+      .thenDo(...changes.map(({ item }) => op.get(item.key, { keysOnly: true })))
+      .commit(this.#call);
+    const written = changes.find(
+      ({ before }, i) => results[i]!.kvs[0]?.modRevision !== before?.modRevision,
+    );
+    return new ImportError(
+      'conflict',
+      `Another client is writing ${written === undefined ? 'the same keys' : labelOf(written.item.key)}.`,
+      `The keys before ${placeText(changes[0]!.item.place)} were imported. Import the file again for the rest.`,
+    );
   }
 
   /** Fails if the write would be denied. Only the largest value is size-checked, at the end. */
@@ -240,11 +258,13 @@ class Import {
 /** The key is sent twice: in the condition, and in the put. */
 const sizeOf = ({ key, value }: Item): number => 2 * key.length + value.length;
 
+const labelOf = (key: Uint8Array): string =>
+  printable(Buffer.from(key.subarray(0, 200)).toString());
+
 function tooLarge({ place, key, value }: Item): ImportError {
-  const label = printable(Buffer.from(key.subarray(0, 200)).toString());
   return invalidAt(
     place,
-    `is too large for the cluster: ${label} is ${sizeText(key.length + value.length)}`,
+    `is too large for the cluster: ${labelOf(key)} is ${sizeText(key.length + value.length)}`,
     'Remove the key from the file, or raise --max-request-bytes on the members (1.5 MiB by default).',
   );
 }

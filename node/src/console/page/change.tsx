@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ChangeReport, JobResult, Problem } from '../messages.ts';
 import { call, problemOf } from './calls.ts';
-import { announce, closeDialog, Dialog } from './dialog.tsx';
+import { announce, closeDialog, Dialog, Names } from './dialog.tsx';
 import { ProblemBox } from './freshness.tsx';
 import { queryClient, read } from './queries.ts';
 import { counted } from './text.ts';
@@ -133,6 +133,7 @@ export function ChangeDialog(props: ChangeDialogProps) {
     return (
       <Dialog title={title}>
         <p role="status">{outcome ?? `No key was ${verb}.`}</p>
+        {report && <Conflicts {...report} />}
         {failure && <ProblemBox problem={failure} />}
       </Dialog>
     );
@@ -157,4 +158,9 @@ export function ChangeDialog(props: ChangeDialogProps) {
       {isRunning && <p class="busy">{`${counted(report?.changed ?? 0, 'key')} ${verb} …`}</p>}
     </Dialog>
   );
+}
+
+function Conflicts({ conflicts = 0, conflicting = [] }: ChangeReport) {
+  const remarks = conflicting.map(() => 'changed by another client');
+  return <Names keys={conflicting} count={conflicts} remarks={remarks} />;
 }

@@ -2,9 +2,9 @@
 import { keepPreviousData } from '@tanstack/preact-query';
 import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Counts, Entry, KeyText } from '../messages.ts';
-import { problemOf } from './calls.ts';
 import { Freshness } from './freshness.tsx';
 import { Area, read, useRead } from './queries.ts';
+import { ReadablePrefixes } from './readable-prefixes.tsx';
 import { countText, keyLabel } from './text.ts';
 import { idOf, useTreeRows, type TreeRow } from './tree-rows.ts';
 import { VirtualList } from './virtual-list.tsx';
@@ -103,7 +103,7 @@ export function KeyTree({ root, chosen, selected, onSelect, onKey, onFolder, onR
   return (
     <>
       <Freshness of={prefixes.length > 0 ? [...queries, counts] : queries} />
-      {problemOf(queries[0]?.failureReason).kind === 'rights' && <Readable onRoot={onRoot} />}
+      <ReadablePrefixes failure={queries[0]?.failureReason} onOpen={onRoot} />
       {rows.length === 0 && !tree.isLoading && <Empty root={root} />}
       <VirtualList role="tree" label="Keys" {...list}>
         {(row) => (
@@ -152,19 +152,5 @@ function Empty({ root }: { root: KeyText }) {
     : 'To create one, run: binnacle ctl put greeting hello';
   return (
     <p class="empty">{root ? 'No keys have this prefix.' : `There are no keys yet. ${hint}`}</p>
-  );
-}
-
-/** For a user with limited permissions. */
-function Readable({ onRoot }: Pick<TreeProps, 'onRoot'>) {
-  const { data } = useRead(read<{ prefixes: KeyText[] }>('rights', {}, Infinity));
-  if (!data?.prefixes.length) return null;
-  return (
-    <div class="bar">
-      You can read
-      {data.prefixes.map((prefix) => (
-        <button onClick={() => onRoot(prefix)}>{keyLabel(prefix)}</button>
-      ))}
-    </div>
   );
 }

@@ -16,7 +16,7 @@ export function LeasesArea({ argument: wanted }: { argument: string }) {
     return query.data?.leases.toSorted((a, b) => rank(b) - rank(a) || (a.id < b.id ? -1 : 1)) ?? [];
   }, [query.data]);
   if (query.data === undefined) return <Freshness of={[query]} />;
-  const { queues, queueCount, unread } = query.data;
+  const { queues, queueCount, unread, isRestricted } = query.data;
   return (
     <>
       <Freshness of={[query]} />
@@ -26,13 +26,19 @@ export function LeasesArea({ argument: wanted }: { argument: string }) {
           <QueueCard key={`${queue.isLock} ${queue.name}`} {...queue} />
         ))}
         {queueCount > queues.length && <p>and {countText(queueCount - queues.length)} more</p>}
-        {queueCount + unread === 0 && <p class="empty">There are no active locks or elections.</p>}
+        {queueCount + unread === 0 && !isRestricted && (
+          <p class="empty">There are no active locks or elections.</p>
+        )}
       </div>
       <h2>Leases</h2>
       <p class="state">
-        {rows.length + unread === 0 ? 'There are no leases.' : counted(rows.length, 'lease')}
+        {rows.length + unread === 0 && !isRestricted
+          ? 'There are no leases.'
+          : counted(rows.length, 'lease')}
         {unread > 0 &&
           `, and ${countText(unread)} that you cannot read or that exceed the limit. They may hold locks too.`}
+        {isRestricted &&
+          `${unread > 0 ? '' : '.'} Only leases with keys that you can read are listed, and only those keys.`}
         {wanted !== '' && rows[0]?.id !== wanted && ` Lease ${wanted} is not among them.`}
       </p>
       <VirtualList

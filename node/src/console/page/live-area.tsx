@@ -1,79 +1,61 @@
 // The Live tab: changes under a prefix as they happen, newest first.
 import { useEffect, useState } from 'preact/hooks';
-import type { Changes, KeyText, LiveEvent } from '../messages.ts';
-import { call } from './calls.ts';
+import type { KeyText } from '../messages.ts';
+import { closeDialog, DiscardDialog, showDialog } from './dialog.tsx';
 import { Freshness, useFreshness, type Query } from './freshness.tsx';
-import { queryClient, useRead, type ReadOptions } from './queries.ts';
-import { go } from './routing.ts';
+import { CLEARED, following, MAX_EVENTS, type Feed } from './live-feed.ts';
+import { queryClient, useRead } from './queries.ts';
+import { ReadablePrefixes } from './readable-prefixes.tsx';
+import { addressOf, go } from './routing.ts';
 import { countText, counted, keyFromLabel, keyLabel, sizeText } from './text.ts';
+import { isUndone } from './undone.ts';
 import { VirtualList } from './virtual-list.tsx';
 
-const MAX_EVENTS = 20_000;
-const POLL_MS = 500;
 const RATE_OVER_MS = 10_000;
-/** After a longer gap between two reads, the time of a change is unknown. */
-const MAX_GAP_MS = 3_000;
 
-interface Seen extends LiveEvent {
-  readonly id: string;
-  readonly atMs: number | undefined;
-}
-
-interface Feed extends Omit<Changes, 'events'> {
-  /** Newest first. `total` includes those that were dropped. */
-  readonly events: readonly Seen[];
-  readonly total: number;
-  readonly beganMs: number;
-  /** The cluster's revision has gone back. */
-  readonly isRestored: boolean;
-}
-
-const CLEARED = { events: [], total: 0, compacted: 0, isRestored: false };
-
-/** Each read continues at the revision of the last, so that no change is missed without notice. */
-function following(prefix: KeyText): ReadOptions<Feed> {
-  const queryKey = ['changes', prefix];
-  const known = () => queryClient.getQueryData<Feed & { askedMs: number }>(queryKey);
-  const queryFn = async ({ signal }: { signal: AbortSignal }) => {
-    const askedMs = Date.now();
-    const changes = await call<Changes>(
-      'changes',
-      { prefix, after: known()?.revision },
-      { signal },
-    );
-    const feed = known() ?? { ...changes, ...CLEARED, beganMs: askedMs, askedMs };
-    const isTimely = askedMs - feed.askedMs < MAX_GAP_MS && feed.revision >= feed.latest;
-    const atMs = isTimely ? askedMs : undefined;
-    const added = changes.events.map((one) => ({
-      ...one,
-      atMs,
-      id: `${one.modRevision} ${one.key}`,
-    }));
-    return {
-      ...changes,
-      events:
-        added.length === 0
-          ? feed.events
-          : [...added.reverse(), ...feed.events].slice(0, MAX_EVENTS),
-      total: feed.total + added.length,
-      compacted: feed.compacted + changes.compacted,
-      beganMs: feed.beganMs,
-      isRestored: feed.isRestored || changes.revision < feed.revision,
-      askedMs,
-      pauseMs: POLL_MS,
-    };
-  };
-  const polling = { refetchInterval: POLL_MS, refetchIntervalInBackground: true };
-  return { queryKey, queryFn, ...polling, gcTime: Infinity, structuralSharing: false };
-}
-
-export const LiveArea = ({ argument }: { argument: KeyText }) => (
-  <LiveList key={argument} prefix={argument} />
-);
-
-function LiveList({ prefix }: { prefix: KeyText }) {
-  const [text, setText] = useState(keyLabel(prefix));
+/** The prefix follows the URL, but only after a question if that discards paused changes. */
+export function LiveArea({ argument }: { argument: KeyText }) {
+  const [prefix, setPrefix] = useState(argument);
   const [paused, setPaused] = useState<Feed>();
+  const pausedCount = paused?.events.length ?? 0;
+  useEffect(() => {
+    if (argument === prefix) return undefined;
+    const follow = (): void => {
+      setPaused(undefined);
+      setPrefix(argument);
+    };
+    if (pausedCount === 0) return follow();
+    const stay = (): void => location.replace(addressOf('live', prefix));
+    showDialog(
+      <DiscardDialog
+        title="Discard the paused changes?"
+        cancel="Stay paused"
+        onCancel={stay}
+        onDiscard={follow}
+      >
+        <p>Watching another prefix discards this list of {counted(pausedCount, 'change')}.</p>
+      </DiscardDialog>,
+    );
+    return closeDialog;
+  }, [argument, prefix]);
+  useEffect(() => {
+    const ask = (event: Event): void => event.preventDefault();
+    if (pausedCount > 0) addEventListener('beforeunload', ask);
+    return () => removeEventListener('beforeunload', ask);
+  }, [pausedCount]);
+  return <LiveList key={prefix} {...{ argument, prefix, paused }} onPause={setPaused} />;
+}
+
+interface ListProps {
+  readonly argument: KeyText;
+  readonly prefix: KeyText;
+  readonly paused: Feed | undefined;
+  readonly onPause: (feed: Feed | undefined) => void;
+}
+
+function LiveList({ argument, prefix, paused, onPause }: ListProps) {
+  const [text, setText] = useState(keyLabel(argument));
+  useEffect(() => setText(keyLabel(argument)), [argument]);
   const options = following(prefix);
   const query = useRead(options);
   useEffect(() => () => queryClient.removeQueries(options), []);
@@ -85,7 +67,7 @@ function LiveList({ prefix }: { prefix: KeyText }) {
   const clear = (): void => {
     const cleared = { ...CLEARED, beganMs: Date.now() };
     queryClient.setQueryData<Feed>(options.queryKey, (feed) => feed && { ...feed, ...cleared });
-    setPaused(paused && { ...paused, ...cleared });
+    onPause(paused && { ...paused, ...cleared });
   };
   return (
     <>
@@ -99,7 +81,7 @@ function LiveList({ prefix }: { prefix: KeyText }) {
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />
         <button class="primary">Watch</button>
-        <button type="button" onClick={() => setPaused(paused ? undefined : query.data)}>
+        <button type="button" onClick={() => onPause(paused ? undefined : query.data)}>
           {paused ? 'Resume' : 'Pause'}
         </button>
         <button type="button" onClick={clear}>
@@ -107,46 +89,63 @@ function LiveList({ prefix }: { prefix: KeyText }) {
         </button>
       </form>
       <Freshness of={[query]} />
+      <ReadablePrefixes failure={query.failureReason} onOpen={(one) => go('live', one)} />
       {query.data && <Summary query={query} feed={query.data} paused={paused} />}
-      <VirtualList
-        role="listbox"
-        label="Changes"
-        rows={(paused ?? query.data ?? CLEARED).events}
-        attributes={({ type, modRevision }) => ({
-          class: `event ${type}`,
-          title: `Revision ${modRevision}`,
-        })}
-        onOpen={({ key }) => go('keys', key)}
-      >
-        {({ atMs, type, key, preview, bytes }) => (
+      <Events
+        events={(paused ?? query.data ?? CLEARED).events}
+        undone={(query.data ?? CLEARED).undone}
+      />
+    </>
+  );
+}
+
+function Events({ events, undone }: Pick<Feed, 'events' | 'undone'>) {
+  return (
+    <VirtualList
+      role="listbox"
+      label="Changes"
+      rows={events}
+      attributes={(event) => ({
+        class: `event ${event.type}${isUndone(event, undone) ? ' undone' : ''}`,
+        title: `Revision ${event.modRevision}`,
+      })}
+      onOpen={({ key }) => go('keys', key)}
+    >
+      {(event) => {
+        const { atMs, type, key, preview, bytes } = event;
+        return (
           <>
             <time>{atMs === undefined ? 'earlier' : new Date(atMs).toLocaleTimeString()}</time>
             <span class="type">{type}</span>
             <bdi class="name">{keyLabel(key)}</bdi>
             <span class="around">{keyLabel(preview)}</span>
-            <span class="count">{type === 'put' && sizeText(bytes)}</span>
+            <span class="count">
+              {isUndone(event, undone) ? 'undone' : type === 'put' && sizeText(bytes)}
+            </span>
           </>
-        )}
-      </VirtualList>
-    </>
+        );
+      }}
+    </VirtualList>
   );
 }
 
 function Summary({ query, feed, paused }: { query: Query; feed: Feed; paused: Feed | undefined }) {
   const { isOld } = useFreshness([query]);
-  const { total, compacted, revision, latest, isRestored } = feed;
+  const { total, compacted, revision, latest, restores } = feed;
   const shown = paused ?? feed;
+  const undone = shown.events.filter((event) => isUndone(event, feed.undone)).length;
   const isCurrent = !isOld && revision >= latest;
   const sentences = [
     total > 0 && `${counted(total, 'change')}${isCurrent ? `, ${rateText(feed)} per second` : ''}.`,
-    total === 0 && isCurrent && compacted === 0 && 'No changes yet.',
+    total === 0 && isCurrent && compacted + restores === 0 && 'No changes yet.',
     !isCurrent && `Changes after revision ${countText(revision)} are not known yet.`,
     total > shown.total && `The newest ${countText(total - shown.total)} are hidden by the pause.`,
     shown.total > shown.events.length &&
       `The oldest ${countText(shown.total - shown.events.length)} are no longer listed.`,
     compacted > 0 &&
       `${counted(compacted, 'revision was', 'revisions were')} compacted before being read.`,
-    isRestored && 'The revision has gone back, as after a restore.',
+    restores > 0 && 'The cluster was restored, which can change any key without an event.',
+    undone > 0 && `${counted(undone, 'listed change was', 'listed changes were')} undone.`,
   ];
   return <p class="state">{sentences.filter(Boolean).join(' ')}</p>;
 }

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import type { CountLine, CountedUsage, KeyText } from '../messages.ts';
 import { Freshness } from './freshness.tsx';
 import { queryClient, read, scan, useRead } from './queries.ts';
+import { ReadablePrefixes } from './readable-prefixes.tsx';
 import { go } from './routing.ts';
 import { countText, counted, keyLabel } from './text.ts';
 import { UsageView, type Figures } from './usage-view.tsx';
