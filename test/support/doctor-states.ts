@@ -31,6 +31,7 @@ export const STATES_BY_FILE: Readonly<Record<string, readonly StateCode[]>> = {
     'memory-rejections',
     'not-admitted',
   ],
+  'test/chaos/advice/small-disk.integration.test.ts': ['snapshot-not-stored'],
   'test/chaos/advice/data.integration.test.ts': [
     'damaged-alone',
     'damaged',

@@ -25,6 +25,9 @@ export const storageGenerationOf = ({ metadata }: KubernetesObject): number =>
 export const isRetiring = ({ metadata }: KubernetesObject): boolean =>
   metadata.annotations?.[RETIRING] !== undefined;
 
+/** Starts a `problem` that waiting does not resolve. */
+export const SNAPSHOT_NOT_STORED = "the member cannot store the leader's snapshot";
+
 /** The response of /probe/member. */
 export interface PodReport {
   /** Why the member is not fully working, or null. */

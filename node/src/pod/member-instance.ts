@@ -16,7 +16,13 @@ import { memberEndpoints } from './member-routes.ts';
 import { ProgressRecorder } from './progress-recorder.ts';
 import { becomeVoter } from './promotion.ts';
 import { MembershipSync } from './membership-sync.ts';
-import { type DataMark, isAbandoned, isSameData, isUnrecorded } from '../kubernetes/index.ts';
+import {
+  SNAPSHOT_NOT_STORED,
+  type DataMark,
+  isAbandoned,
+  isSameData,
+  isUnrecorded,
+} from '../kubernetes/index.ts';
 
 const RETRY_MS = 1_000;
 /** Clients keep arriving until the Service's endpoints reflect the readiness change. */
@@ -126,6 +132,8 @@ export class MemberInstance {
   get readyProblem(): string | undefined {
     const { member, isServing } = this.running;
     if (this.stopping.signal.aborted) return 'the member is stopping';
+    const { failure } = member.snapshots.receiver;
+    if (failure !== undefined) return `${SNAPSHOT_NOT_STORED}: ${failure}`;
     if (!isServing) return 'the member has not caught up with the cluster yet';
     const { readyProblem } = member.progress;
     if (readyProblem !== undefined) return readyProblem;

@@ -2,7 +2,7 @@
 import { formatId, sizeText } from '../base/index.ts';
 import type { Alarm, Member } from '../client/index.ts';
 import type { StoppedPeer } from '../wire/member-states.ts';
-import { nameOf, titleOf } from './names.ts';
+import { isMembers, nameOf, titleOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
 import { isReachable } from './rejections.ts';
 import { quorumServes, votersOf } from './views.ts';
@@ -25,7 +25,7 @@ export function stateFindings(seen: Observation): Finding[] {
       const stopped = stopOf(member, seen);
       return stopped ? stateFinding(titleOf(member), stopped.code, stopped.detail) : [];
     }),
-    ...seen.members.filter(({ isLearner, name }) => isLearner && name !== '').map(learnerFinding),
+    ...seen.members.filter((one) => isCatchingUpAsLearner(one, seen)).map(learnerFinding),
     ...seen.alarms.map((alarm) => alarmFinding(alarm, seen)),
   ];
   if (revision === 0) return findings;
@@ -86,6 +86,13 @@ function withPeersKnown(finding: Finding, seen: Observation): Finding {
     ...finding,
     advice: `${fact}, so ${STATES['no-leader'].advice}, and that the peer port is open`,
   };
+}
+
+/** The advice to wait is wrong for a learner that cannot store the snapshot. */
+function isCatchingUpAsLearner(member: Member, { endpoints }: Observation): boolean {
+  const states = endpoints.find((one) => isMembers(one, member))?.report?.states ?? [];
+  const isBlocked = states.some(({ code }) => code === 'snapshot-not-stored');
+  return member.isLearner && member.name !== '' && !isBlocked;
 }
 
 function learnerFinding(learner: Member): Finding {

@@ -37,6 +37,7 @@ const CASES: Record<Exclude<StateCode, 'cluster-replaced'>, Observation> = {
   'catching-up': starting('catching-up'),
   'not-admitted': starting('not-admitted'),
   'installing-snapshot': serving({ report: reporting('installing-snapshot') }),
+  'snapshot-not-stored': starting('snapshot-not-stored'),
   'not-advancing': serving({ report: reporting('not-advancing') }),
   'writes-suspended': serving({ report: reporting('writes-suspended') }),
   standby: starting('standby'),

@@ -68,6 +68,10 @@ const REPORTED: Readonly<Record<ReportedCode, State>> = {
     "is installing the leader's snapshot, and its clients wait meanwhile",
     'wait; if this repeats, check its disk and network',
   ),
+  'snapshot-not-stored': critical(
+    "cannot catch up, because it cannot store the leader's snapshot",
+    'free up space, enlarge its volume, or fix that error. It then catches up automatically; see docs/alerts/snapshot-not-stored.md',
+  ),
   'not-advancing': critical(
     'does not advance, so it sends its clients to other members and does not count toward the quorum',
     'wait if it is receiving a snapshot. Otherwise check its links for an MTU mismatch; see docs/alerts/member-not-advancing.md',

@@ -16,6 +16,7 @@ export type ReportedCode =
   | 'waiting-for-quorum'
   | 'catching-up'
   | 'installing-snapshot'
+  | 'snapshot-not-stored'
   | 'not-advancing'
   | 'not-admitted'
   | 'writes-suspended'

@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { PODS, STATEFUL_SETS, type PodReport } from '../../kubernetes/index.ts';
+import {
+  PODS,
+  SNAPSHOT_NOT_STORED,
+  STATEFUL_SETS,
+  type PodReport,
+} from '../../kubernetes/index.ts';
 import { testKit } from '../testing/kit.ts';
 import { MemoryApi } from '../testing/memory-api.ts';
 import { membersTask } from './members-task.ts';
@@ -48,6 +53,18 @@ test('a slow member whose links are all broken is the only one that is not healt
     reason: 'Progressing',
     message: '4 of 5 healthy: binnacle-4: the member cannot reach a quorum',
   });
+});
+
+test.each([
+  ['the member has not caught up with the cluster yet', 'Progressing'],
+  [`${SNAPSHOT_NOT_STORED}: ENOSPC`, 'Failed'],
+])('a learner has no deadline only while it can catch up: %s', async (problem, reason) => {
+  const view = { voters: [0], learners: [1], impaired: [], databaseBytes: 1 };
+  const learner = { problem, blankClaim: null, cluster: null };
+  const { step, clock } = cluster([{ ...serving([]), cluster: view }, learner]);
+  await step();
+  clock.nowMs += 3_600_000;
+  expect(await step()).toEqual({ reason, message: `1 of 2 healthy: binnacle-1: ${problem}` });
 });
 
 test('a member that only the others see as stalled is not healthy', async () => {

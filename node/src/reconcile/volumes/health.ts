@@ -1,5 +1,6 @@
 // The evidence that a step of a rollout or a volume replacement needs: these members vote and have every entry.
 import {
+  SNAPSHOT_NOT_STORED,
   SPARE_ORDINAL,
   isReady,
   memberContainerOf,
@@ -53,7 +54,7 @@ export function obstaclesAmong(
       const isLearner = views.some(({ learners }) => learners.includes(ordinal));
       return {
         text: `${name}: ${report.problem}${problem}`,
-        isCopying: isLearner && problem === '',
+        isCopying: isLearner && problem === '' && !report.problem?.startsWith(SNAPSHOT_NOT_STORED),
       };
     }
     if (!views.every(({ voters }) => voters.includes(ordinal)))

@@ -5,17 +5,12 @@ import { threshold } from '../../platform/thresholds.ts';
 import { v2StoreIn, positionIn } from '../../apply/index.ts';
 import type { OutgoingSnapshot } from '../../peer/index.ts';
 import type { Log } from '../../raft/index.ts';
-import {
-  ReceivedFile,
-  type Backend,
-  type BackendSnapshot,
-  type SnapshotFiles,
-  type Wal,
-} from '../../storage/index.ts';
+import type { Backend, BackendSnapshot, SnapshotFiles, Wal } from '../../storage/index.ts';
 import { Message, Snapshot, type ConfState } from '../../wire/gen/raft.ts';
 import type { Snapshot as SnapshotRecord } from '../../wire/gen/record.ts';
 import type { DataPaths, ServerConfig } from '../../server-flags/index.ts';
 import type { CatchUp } from './catch-up.ts';
+import { SnapshotReceiver } from './snapshot-receiver.ts';
 import type { StateMachine } from './state-machine.ts';
 
 /**
@@ -71,6 +66,7 @@ export interface SnapshotsDeps {
 export class Snapshots {
   /** Whether a snapshot from the leader is being installed. */
   isInstalling = false;
+  readonly receiver: SnapshotReceiver;
   private readonly deps: SnapshotsDeps;
   private savedIndex: number;
   private savedBytes = 0;
@@ -85,6 +81,7 @@ export class Snapshots {
 
   constructor(deps: SnapshotsDeps, savedIndex: number) {
     this.deps = deps;
+    this.receiver = new SnapshotReceiver(deps);
     this.savedIndex = savedIndex;
   }
 
@@ -223,13 +220,9 @@ export class Snapshots {
     }
   }
 
-  /**
-   * Saves the database of the leader's snapshot.
-   * @throws BackendCorruptError, and keeps nothing
-   */
+  /** Saves the database of the leader's snapshot. */
   receive(index: number, database: AsyncIterable<Uint8Array>): Promise<number> {
-    const { files, world } = this.deps;
-    return files.saveDatabase(index, database, new ReceivedFile(world));
+    return this.receiver.receive(index, database);
   }
 
   /** Installs a snapshot whose database the transport has saved and whose record is in the WAL. */

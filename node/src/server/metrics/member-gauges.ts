@@ -68,6 +68,11 @@ export function raftGauges(member: Member): MemberGauge[] {
       '1 while this member installs a snapshot from the leader, otherwise 0.',
       () => Number(member.snapshots.isInstalling),
     ],
+    [
+      'binnacle_server_snapshot_not_stored',
+      "1 after this member has failed to store the leader's snapshot, until it stores one or needs none. Otherwise 0.",
+      () => Number(member.snapshots.receiver.failure !== undefined),
+    ],
   ];
 }
 

@@ -47,6 +47,8 @@ function raftState(member: Member): ReportedState | undefined {
     if (waiting.loss === undefined) return { code: 'stale-disk-check', detail };
     return { code: 'stale-disk', detail: `${waiting.loss}; ${detail}` };
   }
+  const { failure } = snapshots.receiver;
+  if (failure !== undefined) return { code: 'snapshot-not-stored', detail: failure };
   if (snapshots.isInstalling) return { code: 'installing-snapshot', detail: '' };
   if (member.leader !== 0n) return undefined;
   const gap = lostEntries.gap ?? staleDiskCheck.gap;

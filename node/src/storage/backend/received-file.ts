@@ -3,6 +3,7 @@
 import { NO_CHECKSUM, checksumOf } from './checksum.ts';
 import { Database } from './database.ts';
 import { LEAF_PAGE, PAGE_HEADER_BYTES, readU16, readU32, readU64 } from './format.ts';
+import { decodeMeta } from './meta.ts';
 import type { BackendWorld } from './options.ts';
 import type { Page } from './page.ts';
 import type { PageStore } from './page-store.ts';
@@ -26,6 +27,8 @@ export function verifyFile(world: BackendWorld, path: string): Promise<void> {
 }
 
 export class ReceivedFile {
+  /** The size of the complete file according to its meta page, once that has arrived. */
+  sizeBytes: number | undefined;
   private readonly world: BackendWorld;
   private pageBytes = 0;
   /** By page ID. A missing or different checksum only means that the leaf must be read. */
@@ -37,7 +40,11 @@ export class ReceivedFile {
 
   /** Call with each block of the file, in order. A leaf that spans two blocks is skipped. */
   observe(block: Uint8Array, position: number): void {
-    if (position === 0) this.pageBytes = readU32(block, PAGE_SIZE_AT);
+    if (position === 0) {
+      this.pageBytes = readU32(block, PAGE_SIZE_AT);
+      const meta = decodeMeta(block);
+      if (typeof meta !== 'string') this.sizeBytes = meta.highWater * meta.pageBytes;
+    }
     const { pageBytes } = this;
     if (pageBytes < MIN_PAGE_BYTES || position % pageBytes !== 0) return;
     for (let at = 0; at + pageBytes <= block.length;) {

@@ -1,0 +1,62 @@
+// Stores the database of the leader's snapshot, and keeps the reason if that fails: the leader only
+// sends it again, so the member would seem to be catching up.
+import { messageOf, sizeText, type World } from '../../base/index.ts';
+import { ReceivedFile, type SnapshotFiles } from '../../storage/index.ts';
+
+export interface ReceiverDeps {
+  readonly world: World;
+  readonly paths: { readonly snapDir: string };
+  readonly files: SnapshotFiles;
+  readonly state: { readonly appliedIndex: number };
+}
+
+export class SnapshotReceiver {
+  private readonly deps: ReceiverDeps;
+  private failed: { readonly index: number; readonly cause: string } | undefined;
+
+  constructor(deps: ReceiverDeps) {
+    this.deps = deps;
+  }
+
+  /** Why the last snapshot was not stored. Another leader may send the entries instead. */
+  get failure(): string | undefined {
+    const { failed, deps } = this;
+    return failed && deps.state.appliedIndex < failed.index ? failed.cause : undefined;
+  }
+
+  /**
+   * @returns the size in bytes
+   * @throws Error, such as BackendCorruptError, and keeps nothing
+   */
+  async receive(index: number, database: AsyncIterable<Uint8Array>): Promise<number> {
+    const file = new ReceivedFile(this.deps.world);
+    let isInterrupted = false;
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      try {
+        yield* database;
+      } catch (error) {
+        isInterrupted = true;
+        throw error;
+      }
+    }
+    try {
+      const sizeBytes = await this.deps.files.saveDatabase(index, chunks(), file);
+      this.failed = undefined;
+      return sizeBytes;
+    } catch (error) {
+      // A transfer that breaks off, as after an election, shows nothing about this member.
+      if (!isInterrupted) this.failed = { index, cause: await this.causeOf(error, index, file) };
+      throw error;
+    }
+  }
+
+  private async causeOf(error: unknown, index: number, { sizeBytes }: ReceivedFile) {
+    const { world, paths, files } = this.deps;
+    const freeBytes = await world.disk.availableBytes?.(paths.snapDir).catch(() => undefined);
+    const sizes = [
+      ...(sizeBytes === undefined ? [] : [`the snapshot has ${sizeText(sizeBytes)}`]),
+      ...(freeBytes === undefined ? [] : [`${sizeText(freeBytes)} are free`]),
+    ].join(', and ');
+    return `${messageOf(error)} (${files.databasePath(index)})${sizes && `; ${sizes}`}`;
+  }
+}
