@@ -77,6 +77,14 @@ install_packages() {
   DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}"
 }
 
+# unpack PACKAGE PROGRAM: provides a program of a Debian package whose installation would start a
+# service. Returns false if it cannot.
+unpack() {
+  if has "$2" || [ -x "$cache/$1/usr/bin/$2" ]; then return; fi
+  has apt-get && mkdir -p "$cache/$1" &&
+    (cd "$cache/$1" && apt-get download -qq "$1" && dpkg -x ./*.deb .)
+}
+
 install_node_modules() {
   step install_packages
   [ node_modules/.package-lock.json -nt package-lock.json ] || step npm ci
@@ -106,6 +114,7 @@ phase_unit() {
 }
 
 prepare_processes() {
+  unpack prometheus promtool || echo "could not download promtool"
   ! has go || {
     oracles etcd-last-release etcd-3.5 versitygw &&
       step test/integration/backup/emulators/install.sh
@@ -267,13 +276,6 @@ phase_manual() {
 # recent SDK, so the default run adds only the oldest.
 pulumi_sdks() { if repeats; then echo 3.182.0 latest; else echo 3.182.0; fi; }
 
-# Unpacked, because installing Debian's package would start a registry service.
-unpack_registry() {
-  has apt-get || skip "docker-registry is not installed"
-  mkdir -p "$cache/docker-registry"
-  (cd "$cache/docker-registry" && apt-get download -qq docker-registry && dpkg -x ./*.deb .)
-}
-
 require_pulumi() { built_here pulumi || require pulumi; }
 
 prepare_deployments() {
@@ -284,7 +286,7 @@ prepare_deployments() {
   oracles etcd-last-release writer
   require_history
   repeats || return 0
-  has docker-registry || [ -x "$cache/docker-registry/usr/bin/docker-registry" ] || unpack_registry
+  unpack docker-registry docker-registry || skip "docker-registry is not installed"
 }
 
 prepare_e2e() {

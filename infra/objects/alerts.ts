@@ -5,6 +5,7 @@ import { STALE_STATUS_MS } from '../../node/src/kubernetes/reconciler-status.ts'
 import { selector, type Alert, type AlertParams } from './alert.ts';
 import { backupAlerts } from './backup-alerts.ts';
 import type { AlertRule } from './manifest.ts';
+import { servingAlerts } from './serving-alerts.ts';
 import type { ClusterSetup } from './types.ts';
 
 type Tls = ClusterConfig['tls'];
@@ -241,6 +242,7 @@ function notConverged(params: AlertParams): Alert {
 export function alertsIn(params: AlertParams): Alert[] {
   return [
     ...leadership(params),
+    ...servingAlerts(params),
     ...database(params),
     ...disk(params),
     ...memory(params),

@@ -16,12 +16,17 @@ export const backupAlerts = (params: AlertParams): Alert[] => [
 ];
 
 /**
- * A standby and a cluster that has stepped down write no backups and no archive.
+ * A standby, a drill and a cluster that has stepped down write no backups and no archive.
  * @param window how long that still counts after a promotion
  */
 function unlessIdle(params: AlertParams, expr: string, window: string): string {
   const lately = (metric: string) => `max_over_time(${metric}${selector(params)}[${window}])`;
-  return `(${expr}) unless on () (${lately('binnacle_standby_stalled')} or ${lately('binnacle_stepped_down')} == 1)`;
+  const isIdle = [
+    lately('binnacle_standby_stalled'),
+    `${lately('binnacle_stepped_down')} == 1`,
+    `${lately('binnacle_drill')} == 1`,
+  ];
+  return `(${expr}) unless on () (${isIdle.join(' or ')})`;
 }
 
 /** @param verified the series with the time of the newest verified backup */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Registry } from 'prom-client';
 import { NO_PROGRESS, SILENT_LOGGER } from '../src/base/index.ts';
-import { registerMembershipMetrics } from '../src/pod/metrics.ts';
+import { registerMembershipMetrics, registerReplicaMetrics } from '../src/pod/metrics.ts';
 import { registerReconcilerMetrics } from '../src/pod/reconciler-metrics.ts';
 import { registerOutdatedClientMetrics } from '../src/server/metrics/certificate-metrics.ts';
 import { registerStandbyMetrics } from '../src/server/states/standby-port.ts';
@@ -39,7 +39,8 @@ async function describeMember(
     const others = new Registry();
     registerUsageMetrics(others, () => Promise.resolve([]));
     registerOutdatedClientMetrics(others, () => []);
-    registerMembershipMetrics(others, running.member, '', () => undefined);
+    registerMembershipMetrics(others, running.member);
+    registerReplicaMetrics(others, '', { replicas: undefined, readyReplicas: undefined });
     registerReconcilerMetrics(others, () => undefined);
     registerStandbyMetrics(others, () => NO_PROGRESS);
     spaceCounters(others);

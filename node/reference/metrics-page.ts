@@ -63,8 +63,8 @@ const SECTIONS: readonly Section[] = [
   },
   {
     title: 'Standby',
-    names: /^binnacle_(standby_|stepped_down$)/,
-    note: 'The members of a [standby](../tasks/standby.md) export only `binnacle_standby_*`, and the certificate and reconciler metrics.',
+    names: /^binnacle_(standby_|stepped_down$|drill$)/,
+    note: 'The members of a [standby](../tasks/standby.md) export only `binnacle_standby_*`, the certificate and reconciler metrics, and the numbers of wanted and ready members.',
   },
   { title: 'Page checksums', names: /^binnacle_database_(damaged|checksum|last_scrub)/ },
   { title: 'Data check', names: /^binnacle_data_check_/, note: 'Requires `--data-check`.' },
@@ -77,7 +77,7 @@ const SECTIONS: readonly Section[] = [
   },
   {
     title: 'Kubernetes',
-    names: /^binnacle_(wanted_members|cluster_members|reconciler_|auto_|space_)/,
+    names: /^binnacle_((wanted|ready|cluster)_members|reconciler_|auto_|space_)/,
     note: 'Requires `--discovery-mode=kubernetes`.',
   },
   {

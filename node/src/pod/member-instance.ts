@@ -6,7 +6,11 @@ import {
   type ProcessExitHooks,
   type RunningMember,
 } from '../server/index.ts';
-import { registerMembershipMetrics } from './metrics.ts';
+import {
+  registerMembershipMetrics,
+  registerReplicaMetrics,
+  type ReplicaCounts,
+} from './metrics.ts';
 import { registerReconcilerMetrics, statusCache } from './reconciler-metrics.ts';
 import { BootstrapWaker } from './request-bootstrap.ts';
 import type { DiscoveryDeps } from './discovery.ts';
@@ -32,8 +36,7 @@ const CLIENT_DRAIN_MS = 1_000;
 
 export interface MemberInstanceDeps extends DiscoveryDeps {
   readonly onFatal: ProcessExitHooks['onFatal'];
-  /** Undefined until the StatefulSet has been read. */
-  readonly wantedMembers: () => number | undefined;
+  readonly counts: ReplicaCounts;
   /** Called when the member was removed or its data was replaced, so a new instance must start. */
   readonly onRestart: (reason: string) => void;
   /** Awaited last before clients are served. */
@@ -184,9 +187,10 @@ export class MemberInstance {
 
   private registerMetrics(): void {
     const { member, metrics } = this.running;
-    const { wantedMembers, pods, api } = this.deps;
+    const { counts, pods, api } = this.deps;
     registerReconcilerMetrics(metrics.registry, statusCache(api, pods, member.world.clock));
-    registerMembershipMetrics(metrics.registry, member, pods.statefulSet, wantedMembers);
+    registerMembershipMetrics(metrics.registry, member);
+    registerReplicaMetrics(metrics.registry, pods.statefulSet, counts);
   }
 }
 

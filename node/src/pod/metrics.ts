@@ -2,23 +2,38 @@
 import type { Registry } from 'prom-client';
 import { registerGaugeVec, type Member } from '../server/index.ts';
 
-/** @param wantedMembers returns undefined while the StatefulSet's replica count is unknown */
+/** Both are undefined until the StatefulSet has been read. */
+export interface ReplicaCounts {
+  readonly replicas: number | undefined;
+  readonly readyReplicas: number | undefined;
+}
+
+export function registerReplicaMetrics(
+  registry: Registry,
+  statefulSet: string,
+  counts: ReplicaCounts,
+): void {
+  const gauge = (name: string, help: string, field: keyof ReplicaCounts): void =>
+    registerGaugeVec(registry, name, help, ['statefulset'], () => {
+      const count = counts[field];
+      return count === undefined ? [] : [[{ statefulset: statefulSet }, count]];
+    });
+  gauge(
+    'binnacle_wanted_members',
+    'Desired number of members (the replicas of the StatefulSet).',
+    'replicas',
+  );
+  gauge(
+    'binnacle_ready_members',
+    'Number of member pods whose containers are all ready (the ready replicas of the StatefulSet).',
+    'readyReplicas',
+  );
+}
+
 export function registerMembershipMetrics(
   registry: Registry,
   { membership }: Pick<Member, 'membership'>,
-  statefulSet: string,
-  wantedMembers: () => number | undefined,
 ): void {
-  registerGaugeVec(
-    registry,
-    'binnacle_wanted_members',
-    'Desired number of members (the replicas of the StatefulSet).',
-    ['statefulset'],
-    () => {
-      const wanted = wantedMembers();
-      return wanted === undefined ? [] : [[{ statefulset: statefulSet }, wanted]];
-    },
-  );
   registerGaugeVec(
     registry,
     'binnacle_cluster_members',

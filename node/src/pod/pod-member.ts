@@ -106,12 +106,11 @@ export class PodMember {
     if (this.stopped.signal.aborted) return;
     this.ready ??= await this.open();
     if (this.ready === undefined) return;
-    this.statefulSet ??= this.followStatefulSet(this.ready);
+    const counts = (this.statefulSet ??= this.followStatefulSet(this.ready));
     const standby = (this.standby ??= new StandbyPod(
       { ...this.ready, environment: this.environment },
       this.loadStandby,
     ));
-    const wantedMembers = () => this.statefulSet?.replicas;
     const deps = { ...this.ready, config: this.ready.configNow(), hasSource: standby.hasSource };
     const discovery = new Discovery(deps);
     this.discovery = discovery;
@@ -120,7 +119,7 @@ export class PodMember {
     if (entry === undefined) return;
     this.problem = () => 'the member is starting';
     if (entry === 'follow')
-      return standby.follow(this.stopped.signal, wantedMembers).then(() => this.next());
+      return standby.follow(this.stopped.signal, counts).then(() => this.next());
     const { onFatal } = this;
     const over: { reason?: string } = {};
     const onRestart = (reason: string): void => {
@@ -130,7 +129,7 @@ export class PodMember {
     const checked = Promise.withResolvers<void>();
     const beforeServing = () => checked.promise;
     this.instance = await MemberInstance.start(
-      { ...deps, onFatal, onRestart, wantedMembers, beforeServing },
+      { ...deps, onFatal, onRestart, counts, beforeServing },
       entry,
     );
     this.discovery = undefined;

@@ -14,6 +14,7 @@ import {
 } from '../server/index.ts';
 import type { DiscoveryDeps } from './discovery.ts';
 import type { MemberInstance } from './member-instance.ts';
+import { registerReplicaMetrics, type ReplicaCounts } from './metrics.ts';
 import { PROBE_TIMEOUT_MS } from './peer-client.ts';
 import type { Environment } from './pods.ts';
 import type { ProbeState } from './probe-port.ts';
@@ -61,7 +62,7 @@ export class StandbyPod {
   }
 
   /** Resolves when the cluster is no longer a standby, or on abort. */
-  async follow(stopped: AbortSignal, replicas: () => number | undefined): Promise<void> {
+  async follow(stopped: AbortSignal, counts: ReplicaCounts): Promise<void> {
     const { api, pods, world, logger, certificates, configNow } = this.deps;
     this.hasServed = false;
     const follower = (await this.loaded()).follower();
@@ -74,6 +75,7 @@ export class StandbyPod {
       progress,
     });
     registerReconcilerMetrics(port.registry, statusCache(api, pods, world.clock));
+    registerReplicaMetrics(port.registry, pods.statefulSet, counts);
     const problem = (): string | undefined => {
       const { source, problem: cause } = progress();
       return source === ''
@@ -86,7 +88,7 @@ export class StandbyPod {
       readyProblem: problem(),
       undecided: 'holding',
       survey: () => undefined,
-      report: () => this.report(problem(), replicas() ?? 0),
+      report: () => this.report(problem(), counts.replicas ?? 0),
       tls: () => tlsReport(certificates.live),
       rest: port.serve,
     });

@@ -23,6 +23,7 @@ export interface FollowerDeps {
 export class StatefulSetFollower {
   /** The desired member count. Undefined until the StatefulSet has been read. */
   replicas: number | undefined;
+  readyReplicas: number | undefined;
   isPromoteSet = false;
   private readonly deps: FollowerDeps;
   private readonly leaderZone: LeaderZone;
@@ -57,6 +58,7 @@ export class StatefulSetFollower {
     const set = await api.find(STATEFUL_SETS, place);
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) return;
     this.replicas = set.spec?.replicas ?? 1;
+    this.readyReplicas = set.status?.readyReplicas ?? 0;
     this.isPromoteSet = set.metadata.annotations?.[PROMOTE] !== undefined;
     this.deps.onRead?.();
     if (member) member.preferredLeader.isInLeaderZone = await this.leaderZone.isListedIn(set);

@@ -3,7 +3,7 @@ import type { Logger, World } from '../base/index.ts';
 import { httpRequester } from '../peer/index.ts';
 import { realWorld } from '../platform/index.ts';
 import { Wal } from '../storage/index.ts';
-import { registerArchiveMetrics, registerStepDownMetric } from './archive/metrics.ts';
+import { registerArchiveMetrics, registerRoleMetrics } from './archive/metrics.ts';
 import { usageObservers, type Audit } from '../policy/index.ts';
 import { registerBackupMetrics, type Tracing } from '../diagnostics/index.ts';
 import { registerCertificateMetrics } from './metrics/certificate-metrics.ts';
@@ -92,7 +92,7 @@ export async function openComponents(args: StartArgs) {
       }),
     );
   registerArchiveMetrics(metrics.registry, tasks.archiving);
-  registerStepDownMetric(metrics.registry, member);
+  registerRoleMetrics(metrics.registry, member);
   if (tasks.integrity) registerDataCheckMetrics(metrics.registry, member, tasks.integrity);
   const tracing = await openTracing(config, world, logger, metrics);
   return { ...peers, member, lock, tasks, forUsage, calls, metrics, tracing, audit, copyReady };

@@ -6,7 +6,7 @@ import { realWorld, notifyServiceManager } from '../platform/index.ts';
 import { archiveService } from './archive/service.ts';
 import { stepDownAsSuperseded } from './archive/step-down.ts';
 import { Usage } from '../policy/index.ts';
-import { prepareProfiles } from '../diagnostics/index.ts';
+import { prepareProfiles, registerGauge } from '../diagnostics/index.ts';
 import { defragmentAtStart } from './background/defragment-at-start.ts';
 import { openCertificates, type Certificates } from '../tls/index.ts';
 import { ClientPorts } from './ports/client-ports.ts';
@@ -173,6 +173,12 @@ function clientPorts(
   const usage = new Usage(member, forUsage);
   const failover = new Failover(member);
   registerRoutingMetrics(metrics.registry, { member, router, failover });
+  registerGauge(
+    metrics.registry,
+    'binnacle_server_started',
+    '0 while this member catches up after its start, or waits for a restore or the start check. 1 once it accepts clients.',
+    () => Number(startup.phase === 'serving'),
+  );
   const ports = new ClientPorts({
     failover,
     config,

@@ -1,6 +1,7 @@
 // Doctor's advice for members that are starting, slow, cut off or out of memory.
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { formatId } from '../../../node/src/base/index.ts';
+import { readMetrics } from '../../../node/src/client/member-pages.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
 import { LossyDisks } from '../disk/lossy-cluster.ts';
 import { compile, noCompiler } from '../native/compile.ts';
@@ -165,8 +166,12 @@ test('a recovered pod cannot write to the API server, which is a fake', async ()
   set.api.fail({ status: 500, reason: 'InternalError', method: 'PUT' });
   set.pod(0).start();
   await operator.sees('not-admitted', 'can reach the Kubernetes API server');
+  const metrics = () => readMetrics(`http://${set.pod(0).host}:2381`, undefined, 30_000);
+  expect(await metrics()).toContain('\nbinnacle_server_started 0\n');
   set.api.fail(undefined);
   await operator.hasHealthyCluster();
+  expect(await metrics()).toContain('\nbinnacle_server_started 1\n');
+  expect(await metrics()).toContain('\nbinnacle_ready_members{statefulset="store"} 0\n');
 });
 
 test('a clock is three days ahead', async () => {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { sizeText } from '../../../node/src/base/index.ts';
+import { readMetric } from '../../../node/src/client/member-pages.ts';
 import type { Finding } from '../../../node/src/status/finding.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
@@ -19,7 +20,7 @@ test('a learner cannot store the snapshot', { timeout: TEST_MS }, async ({ skip 
   const refusal = mountSmallDisk(disk, 8 * MIB);
   skip(refusal !== undefined, `a tmpfs cannot be mounted: ${refusal}`);
   onTestFinished(() => unmount(disk));
-  const { operator, m1, m2, m3 } = await operate({ members: 3, flags: FLAGS });
+  const { cluster, operator, m1, m2, m3 } = await operate({ members: 3, flags: FLAGS });
   await operator.makesLeader(m1);
   await m3.kill();
   await operator.on(m1, async (client) => {
@@ -29,10 +30,18 @@ test('a learner cannot store the snapshot', { timeout: TEST_MS }, async ({ skip 
     if (old !== undefined) await client.cluster.remove(old.id);
     await client.cluster.addLearner([m3.peerUrl]);
   });
-  m3.start(['--initial-cluster-state=existing', `--data-dir=${disk}/data`]);
+  const metricsUrl = `unix://${cluster.directory}/metrics`;
+  const metric = (name: string) =>
+    readMetric(`binnacle_server_${name}`, metricsUrl, undefined, TEST_MS);
+  const metrics = () => Promise.all(['snapshot_not_stored', 'started'].map(metric));
+  m3.start([
+    '--initial-cluster-state=existing',
+    `--data-dir=${disk}/data`,
+    `--listen-metrics-urls=${metricsUrl}`,
+  ]);
 
   const found = await operator.sees('snapshot-not-stored', 'enlarge its volume');
-  expect(found.severity).toBe('critical');
+  expect(await metrics()).toEqual([1, 0]);
   const cause = /^m3 .*ENOSPC.*snap\.db\); the snapshot has (.*), and [\d.]+ MB are free$/;
   const sent = readFileSync(m1.logFile, 'utf8').matchAll(/sending a snapshot.*"bytes":(\d+)/g);
   expect([...sent].map(([, bytes]) => sizeText(Number(bytes)))).toContain(
@@ -48,4 +57,5 @@ test('a learner cannot store the snapshot', { timeout: TEST_MS }, async ({ skip 
   execFileSync('mount', ['-o', `remount,size=${256 * MIB}`, disk]);
   await operator.follows(await operator.sees('learner', 'promote'));
   await operator.hasHealthyCluster();
+  expect(await metrics()).toEqual([0, 1]);
 });

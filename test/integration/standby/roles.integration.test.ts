@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
+import { readMetric } from '../../../node/src/client/member-pages.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { createSites, startSites, untilServing, type Site } from '../../support/sites.ts';
 
@@ -10,6 +11,11 @@ const TIMEOUT_MS = 300_000;
 
 const clientOf = (site: Site, timeoutMs = 30_000) =>
   new Client({ ...site.credentials(), timeoutMs });
+
+function drillMetricOf(site: Site): Promise<number> {
+  const { endpoints, tls } = site.credentials();
+  return readMetric('binnacle_drill', endpoints[0]!, tls, 30_000);
+}
 
 const untilStatus = (site: Site, pattern: RegExp) =>
   eventually(`the status of ${site.name} to match ${pattern}`, async () => {
@@ -37,6 +43,7 @@ test(
     await untilServing(west);
     using drill = clientOf(west);
     await drill.put('drill', '');
+    expect([await drillMetricOf(east), await drillMetricOf(west)]).toEqual([0, 1]);
     await expect(west.binnacle('backup', 'save')).rejects.toThrow('in a drill');
     expect(await west.binnacle('status')).toContain('drill with the data of east');
     west.write({ standby: { from } });

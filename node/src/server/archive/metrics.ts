@@ -1,14 +1,32 @@
 // The archive's lag as this member knows it. Those metrics are absent while archiving is off.
 import type { Registry } from 'prom-client';
+import { formatId } from '../../base/index.ts';
 import { registerGauge } from '../../diagnostics/index.ts';
 import type { Archiving, ArchivingStatus } from './archiving.ts';
 import type { Member } from '../member/member.ts';
+import { promotionIn } from '../restore/promotion-mark.ts';
 
-export function registerStepDownMetric(registry: Registry, { state }: Member): void {
+export function registerRoleMetrics(registry: Registry, member: Member): void {
+  const { state } = member;
   const help = 'Whether the cluster has stepped down for a standby, and serves no clients.';
   registerGauge(registry, 'binnacle_stepped_down', help, () =>
     Number(state.stepDown.current !== undefined),
   );
+  registerGauge(
+    registry,
+    'binnacle_drill',
+    'Whether the cluster is a standby that is detached for a drill, so it is neither archived nor backed up.',
+    () => Number(isInDrill(member)),
+  );
+}
+
+/** A cluster that was restored from a drill's data has its mark, but is not a drill. */
+function isInDrill({ state, membership, installation }: Member): boolean {
+  const promotion = promotionIn(state.backend.bucket('meta'));
+  if (promotion?.kind !== 'detached') return false;
+  const isOwnInstallation =
+    installation !== undefined && promotion.installation === installation.id;
+  return promotion.clusterId === formatId(membership.clusterId) || isOwnInstallation;
 }
 
 export function registerArchiveMetrics(registry: Registry, archiving: Archiving): void {
