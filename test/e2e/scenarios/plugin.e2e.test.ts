@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { lineWith } from '../../../node/src/kubectl/kubectl.ts';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import { attempt, print, until } from '../commands.ts';
 import { scenario } from '../scenario.ts';
 import type { Store } from '../store/store.ts';
@@ -19,6 +20,11 @@ const held = [];
 while (used() < 0.95 * ${LIMIT_MIB} * 2 ** 20) held.push(Buffer.alloc(2 ** 20, 1));
 console.log('full: ' + Math.round(used() / 2 ** 20) + ' MiB');
 process.stdin.on('end', () => process.exit(held.length && 0)).resume();`;
+
+async function lineWith({ stdout }: { stdout: Readable }, pattern: RegExp): Promise<string> {
+  for await (const line of createInterface({ input: stdout })) if (pattern.test(line)) return line;
+  throw new Error(`the command has ended without printing ${pattern}`);
+}
 
 async function useConsole({ namespace }: Store): Promise<void> {
   const child = spawn('kubectl', ['binnacle', 'console'], {
@@ -48,10 +54,7 @@ scenario('inspect members that are short of memory', { all: ['helm'] }, async (d
   assert.match(await db.plugin('status'), /The cluster is serving/);
   assert.match(await db.report('doctor'), /The cluster is serving[^]*3 of 3 members responded/);
   assert.equal(await db.plugin('ctl', 'put', 'key', 'value'), 'OK');
-  assert.match(
-    await db.plugin('ctl', 'endpoint', 'health', '--cluster'),
-    /binnacle-2.*healthy|^$/s,
-  );
+  assert.match(await db.plugin('ctl', 'endpoint', 'status', '--cluster'), /binnacle-2/);
   assert.match(await db.plugin('top', '--once'), /PREFIX/i);
   assert.match(await db.plugin('recover', '--survey'), /binnacle-0[^]*binnacle-2/);
   await useConsole(db);
