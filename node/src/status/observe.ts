@@ -21,7 +21,6 @@ import { brokenLinksIn } from './links.ts';
 import { certificateOf } from './server-certificate.ts';
 import { observePlacement } from './member-nodes.ts';
 import { observeOwnCluster } from './own-cluster.ts';
-import { isFollowing } from './standby.ts';
 import { handshakeErrorOf } from '../platform/x509/rejection.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
 
@@ -58,7 +57,8 @@ export async function observe(cluster: Connection, options: ObserveOptions): Pro
     cluster.isOwnPod === true ? observeOwnCluster() : undefined,
   ]);
   const urls = own?.addresses.map((one) => `${new URL(endpoints[0] ?? '').protocol}//${one}`) ?? [];
-  const hasOthers = isFollowing({ endpoints: first }) && urls.length > 1;
+  // A member that gives no member list, such as a standby's, proves nothing about the others.
+  const hasOthers = first.every(({ status }) => status === undefined) && urls.length > 1;
   const given = hasOthers ? await observeEndpoints(cluster, urls) : first;
   const seen = given.some((one) => one.status !== undefined)
     ? await observeAll(cluster, options, given)

@@ -1,5 +1,5 @@
-// What only the API server can tell `binnacle doctor` in a member's pod about a standby: its
-// members, which have no member list, and its last promotion.
+// What only the API server can tell `binnacle doctor` in a member's pod without a member list:
+// the members' addresses, and the last promotion.
 import type { Promotion } from '../base/index.ts';
 import {
   CLIENT_PORT,

@@ -68,3 +68,24 @@ scenario('inspect members that are short of memory', { all: ['helm'] }, async (d
     );
   });
 });
+
+scenario('inspect members that reject their clients', { all: ['helm'] }, async (db) => {
+  const { namespace } = db;
+  const flag = '--client-cert-allowed-hostname=shop.example.com';
+  const patch = [
+    { op: 'replace', path: '/spec/updateStrategy', value: { type: 'OnDelete' } },
+    { op: 'add', path: '/spec/template/spec/containers/0/args/-', value: flag },
+  ];
+  const restart = async (pods: readonly string[], expected: RegExp) => {
+    await namespace.run('delete', 'pod', ...pods);
+    await until(`doctor to report ${expected}`, async () => {
+      assert.match(await db.report('doctor'), expected);
+    });
+  };
+  await db.install({});
+  // The reconciler would not let this change through.
+  await namespace.run('scale', 'deployment/binnacle-reconciler', '--replicas=0');
+  await namespace.run('patch', 'statefulset/binnacle', '--type=json', '-p', JSON.stringify(patch));
+  await restart(['binnacle-0'], /is degraded[^]*2 of 3 members responded[^]*TLS handshake/);
+  await restart(['binnacle-1', 'binnacle-2'], /rejects its clients[^]*0 of 3 members responded/);
+});
