@@ -167,12 +167,14 @@ export function replaceLost(paths: Paths, state: ClusterState): string[] {
       .filter((member) => !lost.includes(member))
       .map(({ name }) => ` '${paths.dataDir(name)}'`)
       .join('');
+    const rescue =
+      remaining === ''
+        ? 'to restore the latest backup instead, add `bootstrap: { from: { destination: { kind: backup } } }` to cluster.yaml.'
+        : `you can also continue from the rest:\n  binnacle recover${remaining}`;
     throw new Problem(
       `${paths.root} is incomplete: ${directories} ${lost.length === 1 ? 'is' : 'are'} missing, and the cluster has no quorum without ` +
         `that data. Restore it, or rename the directory to abandon the cluster and start an empty one:\n` +
-        `  mv '${paths.root}' '${paths.root}.old'` +
-        (remaining &&
-          `\nIf that data is permanently lost, you can also continue from the rest:\n  binnacle recover${remaining}`),
+        `  mv '${paths.root}' '${paths.root}.old'\nIf that data is permanently lost, ${rescue}`,
     );
   }
   for (const member of lost) member.phase = 'leaving';
