@@ -1,9 +1,9 @@
-// Before the members start: if older copies of all their data directories were put back, the
+// Before the members start: if older copies of their data directories were put back, the
 // cluster continues from them as after a recovery, and keeps the users that it last had.
 import * as fs from 'node:fs';
 import { openDestination } from '../backup/destinations/open-destination.ts';
 import { readKeyFile } from '../backup/encryption.ts';
-import { messageOf, waitAtMost } from '../base/index.ts';
+import { formatId, messageOf, waitAtMost } from '../base/index.ts';
 import { keepOnlyMember } from '../cluster-access/local-cluster.ts';
 import type { ClusterConfig } from '../cluster-config/index.ts';
 import { realClock } from '../platform/index.ts';
@@ -14,6 +14,7 @@ import {
   progressAtDestination,
   type DiskSurvey,
   type KnownProgress,
+  type RecordedProgress,
 } from '../recovery/quorum/older-data.ts';
 import { planForDisks, recoverDisks, surveyDisks } from '../recovery/quorum/on-disks.ts';
 import { Problem } from '../terminal/problem.ts';
@@ -21,7 +22,8 @@ import { ownLocation } from './backup-location.ts';
 import type { Notices } from './notices.ts';
 import type { Paths } from './paths.ts';
 import { readProgress } from './progress-file.ts';
-import type { ClusterState } from './state.ts';
+import { moveToRemoved } from './scaling.ts';
+import { writeState, type ClusterState } from './state.ts';
 
 /** An outage of the destination must not keep the cluster down. */
 const LISTING_TIMEOUT_MS = 5_000;
@@ -42,22 +44,55 @@ export async function continueFromOlderData(
     .filter((dataDir) => fs.existsSync(pathsOf(dataDir).walDir));
   // A disk that cannot be read may be the current one. Its member reports the damage.
   const disks = await surveyDisks(utility, dataDirs).catch(() => []);
-  if (new Set(disks.map(({ clusterId }) => clusterId)).size !== 1) return false;
+  if (disks.length === 0) return false;
 
   const record = readProgress(paths, state);
+  if (new Set(disks.map(({ clusterId }) => clusterId)).size > 1)
+    return record !== undefined && dropOutdated(paths, state, disks, record, notices);
   const records = [
     record && (await isOlderThan(utility, disks, record)) ? record : undefined,
     await checkDestination(paths, config, disks, notices),
   ].filter((one) => one !== undefined);
   if (records.length === 0) return false;
 
+  await continueFrom(disks, furthestOf(records), notices);
+  return true;
+}
+
+/**
+ * Copies from before a restore belong to another cluster ID. They cannot rejoin, and a majority of
+ * them would serve the old data.
+ */
+async function dropOutdated(
+  paths: Paths,
+  state: ClusterState,
+  disks: readonly DiskSurvey[],
+  record: RecordedProgress,
+  notices: Notices,
+): Promise<boolean> {
+  const current = disks.filter(({ clusterId }) => formatId(clusterId) === record.clusterId);
+  const others = disks.filter((disk) => !current.includes(disk));
+  // The record can predate a restore that was interrupted, whose disks have higher revisions.
+  const isOutdated = ({ revision }: DiskSurvey) => current.some((one) => one.revision > revision);
+  if (!others.every(isOutdated)) return false;
+  for (const member of state.members) {
+    if (!others.some(({ dataDir }) => dataDir === paths.dataDir(member.name))) continue;
+    const kept = moveToRemoved(paths, member.name);
+    notices.warn(`the data of ${member.name} predates a restore, and is kept in ${kept}`);
+    member.phase = 'leaving';
+  }
+  if (current.length * 2 > state.members.length) writeState(paths, state);
+  else await continueFrom(current, record, notices);
+  return true;
+}
+
+async function continueFrom(disks: readonly DiskSurvey[], known: KnownProgress, notices: Notices) {
   const plan = await planForDisks(disks, true);
-  await recoverDisks(utility, plan, furthestOf(records));
+  await recoverDisks(tool(), plan, known);
   await keepOnlyMember(plan.survivor.dataDir);
   notices.warn(
     `the data is older than what this cluster last had. Continuing from ${plan.survivor.dataDir} as after a restore: the newest users and passwords are kept, the revision is raised, and leases expire`,
   );
-  return true;
 }
 
 /** The destination also knows if all of .binnacle was put back. */

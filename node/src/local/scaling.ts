@@ -57,7 +57,7 @@ async function execute(host: ScalingHost, step: Step, leader: string): Promise<v
     case 'prepare': {
       const member = newMember(state, step.ordinal, 'joining');
       await checkPorts(state, [member]);
-      moveToRemoved(host, member.name);
+      moveToRemoved(paths, member.name);
       // The key of an earlier member of this name may have missed a rotation.
       fs.rmSync(paths.keyFile(member.name), { force: true });
       state.members.push(member);
@@ -118,7 +118,7 @@ async function clear(host: ScalingHost, member: MemberState): Promise<void> {
   if (member.phase !== 'leaving') setPhase(host, member, 'leaving');
   await host.stopMember(member.name);
   observer.forget(member.name);
-  const directory = moveToRemoved(host, member.name);
+  const directory = moveToRemoved(paths, member.name);
   state.members.splice(state.members.indexOf(member), 1);
   writeState(paths, state);
   const kept =
@@ -127,8 +127,7 @@ async function clear(host: ScalingHost, member: MemberState): Promise<void> {
 }
 
 /** Moves a removed member's data away, so that its name can be reused. */
-function moveToRemoved(host: ScalingHost, name: string): string | undefined {
-  const { paths } = host;
+export function moveToRemoved(paths: Paths, name: string): string | undefined {
   const dataDir = paths.dataDir(name);
   if (!fs.existsSync(dataDir)) return undefined;
   fs.mkdirSync(paths.removed, { recursive: true, mode: 0o700 });
