@@ -11,6 +11,7 @@ import { type Logger, messageOf, SILENT_LOGGER, type World } from '../base/index
 import { Client, type TlsOptions } from '../client/index.ts';
 import { prolongLeases } from '../lease/index.ts';
 import { createLogger, realWorld } from '../platform/index.ts';
+import { TEMPORARY_DIRECTORY_VARIABLE } from '../platform/process/owner.ts';
 import { ensureSelfSigned } from '../pki/self-signed.ts';
 import {
   SnapshotError,
@@ -163,8 +164,8 @@ async function start(
   const log = openSync(logFile, 'a');
   const flags = memberFlags(dataDir, ports, tls);
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1] ?? '', ...flags], {
-    stdio: ['ignore', log, log],
-    env: ownEnvironment(),
+    stdio: ['pipe', log, log],
+    env: { ...ownEnvironment(), [TEMPORARY_DIRECTORY_VARIABLE]: directory },
   });
   closeSync(log);
   const orphan = (): void => void child.kill('SIGKILL');

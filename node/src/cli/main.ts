@@ -3,6 +3,7 @@
 import { hasEtcdName, startedAs } from '../platform/process/identity.ts';
 import { requireText } from '../platform/process/invocation.ts';
 import { useBlockingOutput } from '../platform/process/output.ts';
+import { endWithOwner } from '../platform/process/owner.ts';
 import { blockOutputOfTool, exit, orExit, prepareProcess } from './lifecycle.ts';
 
 prepareProcess();
@@ -14,6 +15,7 @@ const isServer = hasEtcdName() ? name === 'etcd' : word === undefined || word.st
 
 if (isServer) {
   useBlockingOutput();
+  endWithOwner();
   orExit(() => requireText(argv));
   await (await import('./server-command.ts')).runServer(argv);
 } else {

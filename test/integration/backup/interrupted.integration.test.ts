@@ -9,7 +9,7 @@ import { BINARY } from '../../support/binary.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
-test('an interrupted verification leaves neither the temporary member nor its data', async () => {
+test.each(['SIGTERM', 'SIGKILL'] as const)('%s leaves no member and no data', async (signal) => {
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-interrupted-'));
   const temporary = join(directory, 'tmp');
   mkdirSync(temporary);
@@ -31,7 +31,7 @@ test('an interrupted verification leaves neither the temporary member nor its da
       stdio: 'ignore',
     });
     await eventually('the temporary member', () => members().length > 0);
-    run.kill('SIGTERM');
+    run.kill(signal);
     await once(run, 'exit');
     await eventually('its end', () => members().length === 0);
     expect(readdirSync(temporary)).toEqual([]);
