@@ -154,6 +154,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   ],
   'test/chaos': [
     'status',
+    'test/console',
     'test/integration',
     'test/simulation',
     'client',
