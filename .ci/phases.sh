@@ -5,7 +5,7 @@
 # It runs at low priority during earlier phases, so it must not write to the checkout.
 
 DEFAULT_PHASES=(unit e2e processes memory conformance clients robustness kubeadm compat simulation)
-SLOW_PHASES=(bench kubernetes package manual)
+SLOW_PHASES=(histories bench kubernetes package manual)
 # Deterministic phases can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation)
 
@@ -129,6 +129,15 @@ memory_seeds() {
 }
 
 phase_memory() { memory_seeds; }
+
+prepare_histories() { require_history; }
+
+phase_histories() {
+  local status=0
+  step npm run --silent test:histories -- test/histories/regressions/*.json || status=1
+  step npm run --silent test:histories -- --seeds 12 || status=1
+  return "$status"
+}
 
 prepare_conformance() {
   require_go

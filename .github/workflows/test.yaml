@@ -50,6 +50,7 @@ jobs:
           - unit simulation
           - processes
           - memory
+          - histories
           - conformance robustness
           - clients
           - compat package

@@ -14,6 +14,7 @@ export const ENTRIES = new Map([
   ['node/src/console/page/program.tsx', 'node/src/console/page-files.ts, by path'],
   ['node/proto/kubernetes.ts', 'by hand, for a new version of Kubernetes'],
   ['test/clients/run.ts', 'npm run test:clients'],
+  ['test/histories/run.ts', 'npm run test:histories'],
   ['test/memory/run.ts', 'npm run test:memory'],
   ['test/simulation/main.ts', 'npm run sim'],
   ['test/simulation/search/main.ts', 'docs/design/testing.md'],

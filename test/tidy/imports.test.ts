@@ -164,6 +164,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'storage',
   ],
   'test/clients': ['test/bench', 'test/chaos', 'test/conformance', 'client'],
+  'test/histories': ['client', 'test/e2e'],
   'test/memory': ['test/bench', 'test/simulation', 'wire', 'rpc'],
   'test/compat': [],
   'test/conformance': [],

@@ -1,0 +1,112 @@
+// What must be true after each step, once the sites have come to rest.
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Violation, must, until } from './invariants.ts';
+import { describe } from './model.ts';
+import { applied, followAdvice } from './operator.ts';
+import type { Site } from './site.ts';
+import { WRITTEN, checkRejected, intrudersOf } from './traffic.ts';
+import type { World } from './world.ts';
+
+/** Most findings after a step go away by themselves. */
+const PATIENCE_MS = 15_000;
+const ZSTD_MAGIC = Buffer.of(0x28, 0xb5, 0x2f, 0xfd);
+
+export async function checkWorld(world: World): Promise<void> {
+  for (const role of ['primary', 'standby', 'stepped down'] as const)
+    for (const site of world.sites.filter((one) => one.role === role))
+      await CHECKS[role](world, site);
+}
+
+const CHECKS = {
+  async primary(world: World, site: Site) {
+    await world.nextWrite(site);
+    const [fork] = site.store.forks;
+    const loss = fork && `${describe(fork.from)} to ${describe(fork.to)}`;
+    must(fork === undefined, 'no loss', `without notice, ${site.name} went back from ${loss}`);
+    await applied(site);
+    await becomesHealthy(world, site);
+    await world.traffic.verify(site);
+    try {
+      await Promise.all(intrudersOf(site.store).map((one) => checkRejected(site, one)));
+      checkEncrypted(world, site);
+    } catch (error) {
+      if (!(error instanceof Violation)) throw error;
+      world.report(error);
+    }
+  },
+
+  async standby(world: World, site: Site) {
+    await catchesUp(world, site);
+    await becomesHealthy(world, site);
+  },
+
+  async 'stepped down'(_: World, site: Site) {
+    const { isOk, output } = await site.ask(['doctor']);
+    must(!isOk, 'status', `doctor is content with ${site.name}, which serves nobody:\n${output}`);
+  },
+};
+
+async function becomesHealthy(world: World, site: Site): Promise<void> {
+  let adviceMs = Date.now() + PATIENCE_MS;
+  await until('status', `doctor to be content with ${site.name}`, async () => {
+    const { isOk, output } = await site.ask(['doctor']);
+    if (isOk) return undefined;
+    if (Date.now() > adviceMs && (await followAdvice(world, site, output)))
+      adviceMs = Date.now() + PATIENCE_MS;
+    await sleep(700);
+    return output;
+  });
+}
+
+/** Resolves when its status shows what the primary has acknowledged so far. */
+export async function catchesUp(world: World, site: Site): Promise<void> {
+  const wanted = site.store.latest.acknowledged?.revision ?? 0;
+  let adviceMs = Date.now() + PATIENCE_MS;
+  await until('status', `${site.name} to have revision ${wanted}`, async () => {
+    const status = await site.status();
+    const revisions = [...status.matchAll(/following .*?revision (\d+)/g)].map(([, n]) => +n!);
+    const newest = site.store.latest.acknowledged?.revision ?? 0;
+    // A round's last write takes the lock.
+    const isCurrent = (revision: number) => revision >= wanted && revision <= newest + 20;
+    if (revisions.length > 0 && revisions.every(isCurrent)) return undefined;
+    if (Date.now() < adviceMs) return status;
+    const { isOk, output } = await site.ask(['doctor']);
+    if (!isOk && (await followAdvice(world, site, output))) adviceMs = Date.now() + PATIENCE_MS;
+    return status + output;
+  });
+}
+
+export function filesAt(world: World, site: Site): string[] {
+  const directory = join(world.directory, site.destination);
+  return existsSync(directory) ? readdirSync(directory).map((name) => join(directory, name)) : [];
+}
+
+function checkEncrypted(world: World, site: Site): void {
+  const { plainFiles } = site;
+  if (plainFiles === undefined) return;
+  for (const file of filesAt(world, site).filter((one) => !plainFiles.has(one))) {
+    const bytes = contentsOf(file);
+    const isPlain = bytes.includes(WRITTEN) || bytes.subarray(0, 4).equals(ZSTD_MAGIC);
+    must(!isPlain, 'encryption', `${file} is not encrypted`);
+  }
+}
+
+/** The archiver deletes segments that it has merged. */
+function contentsOf(file: string): Buffer {
+  try {
+    return readFileSync(file);
+  } catch {
+    return Buffer.of();
+  }
+}
+
+export async function checkBackups(site: Site): Promise<void> {
+  if (site.backups.length === 0 && !site.settings.backup.continuous) return;
+  const list = await site.run('backup', 'list');
+  for (const { name } of site.backups)
+    must(list.includes(name), 'backups', `backup ${name} of ${site.name} is gone:\n${list}`);
+  const { isOk, output } = await site.attempt('backup', 'verify', '--all');
+  must(isOk, 'backups', `the backups of ${site.name} fail their verification:\n${output}`);
+}

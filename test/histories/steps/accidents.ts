@@ -1,0 +1,170 @@
+// What happens to a site, and what its operator does about it.
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../invariants.ts';
+import { contains } from '../model.ts';
+import { archived, insist, start } from '../operator.ts';
+import type { Site } from '../site.ts';
+import type { World } from '../world.ts';
+import { backUp, yesTo } from './data.ts';
+import { isArchived, isInUse, isPrimary, pick, type Steps } from './step.ts';
+
+const membersIn = (site: Site): string => `${site.name}/.binnacle/members`;
+const disksOf = (site: Site): string[] => readdirSync(site.path('members'));
+const hasThree = (site: Site): boolean => isPrimary(site) && site.settings.members === 3;
+
+/** Lets the processes release their files and ports. */
+async function crash(site: Site): Promise<void> {
+  site.kill();
+  await sleep(300);
+}
+
+async function lose(site: Site, world: World, path: string): Promise<void> {
+  const saved = site.store.latest;
+  await (site.settings.backup.continuous ? archived(site) : backUp(site, world, 'save'));
+  await crash(site);
+  world.shell(`rm -rf ${path}`);
+  site.declared.clear();
+  await start(world, site);
+  await world.goesBack(site, 'its latest backup', (state) => contains(state, saved));
+  Object.assign(site, { archivedSince: undefined, undoesTo: undefined, copied: undefined });
+}
+
+export const ACCIDENTS: Steps = {
+  'kill a process': {
+    applies: isInUse,
+    async run(site, world, choice) {
+      const name = pick(Object.keys(site.processes), choice);
+      site.kill([name]);
+      await sleep(300);
+      if (name === 'supervisor') await start(world, site);
+    },
+  },
+  'cut the power': {
+    applies: isInUse,
+    async run(site, world) {
+      await crash(site);
+      await start(world, site);
+    },
+  },
+  'interrupt a backup': {
+    applies: isPrimary,
+    run: (site, _, choice) => site.interrupt(300 + 150 * choice, 'backup', 'run'),
+  },
+  'interrupt a restore': {
+    isRisky: true,
+    needs: ['back up'],
+    applies: (site) => isPrimary(site) && site.backups.length > 0,
+    async run(site, world, choice) {
+      const { name, has } = site.backups.at(-1)!;
+      await site.interrupt(600 + 200 * choice, 'restore', '--in-place', name, yesTo(site));
+      await sleep(2_000);
+      await world.nextWrite(site);
+      // The plan was confirmed, so the restore may have happened.
+      if (site.store.forks.length > 0) await world.goesBack(site, name, (to) => contains(to, has));
+      Object.assign(site, { archivedSince: undefined, undoesTo: undefined });
+    },
+  },
+  'lose one disk': {
+    needs: ['scale'],
+    applies: hasThree,
+    async run(site, world, choice) {
+      await crash(site);
+      world.shell(`rm -rf ${membersIn(site)}/${pick(disksOf(site), choice)}`);
+      await start(world, site);
+    },
+  },
+  'lose the quorum': {
+    isRisky: true,
+    needs: ['scale'],
+    applies: hasThree,
+    async run(site, world, choice) {
+      const replicated = site.store.latest;
+      await world.nextWrite(site);
+      await crash(site);
+      const survivor = pick(disksOf(site), choice);
+      for (const disk of disksOf(site).filter((one) => one !== survivor))
+        world.shell(`rm -rf ${membersIn(site)}/${disk}`);
+      const command = ['recover', `.binnacle/members/${survivor}`];
+      const plan = await site.ask(command);
+      const clusterId = /Cluster ([\da-f]+) would/.exec(plan.output)?.[1];
+      await insist(world, site, ...command, `--yes=${clusterId}`);
+      await start(world, site);
+      await world.goesBack(site, "the survivor's data", (state) => contains(state, replicated));
+      site.archivedSince = undefined;
+    },
+  },
+  'lose all disks': {
+    isRisky: true,
+    applies: isPrimary,
+    run: (site, world) => lose(site, world, membersIn(site)),
+  },
+  'lose the site': {
+    isRisky: true,
+    applies: isInUse,
+    async run(site, world) {
+      if (isPrimary(site)) return lose(site, world, `${site.name}/.binnacle`);
+      await crash(site);
+      world.shell(`find ${site.name}/.binnacle -mindepth 1 -not -name clients.seed -delete`);
+      site.role = 'standby';
+      site.write({ standby: { from: world.primaryOf(site)!.asSource } });
+      await start(world, site);
+    },
+  },
+  'copy the disks': {
+    applies: isPrimary,
+    async run(site, world) {
+      const copied = site.store.latest;
+      await site.run('stop');
+      world.shell(`rm -rf ${site.name}/copy && cp -a ${membersIn(site)} ${site.name}/copy`);
+      site.copied = copied;
+      await start(world, site);
+    },
+  },
+  'put back the copied disks': {
+    isRisky: true,
+    needs: ['copy the disks'],
+    applies: (site) => isPrimary(site) && site.copied !== undefined,
+    async run(site, world) {
+      const { copied } = site;
+      await site.run('stop');
+      world.shell(`rm -rf ${membersIn(site)} && cp -a ${site.name}/copy ${membersIn(site)}`);
+      await start(world, site);
+      await world.goesBack(site, 'the copy', (state) => contains(state, copied!));
+      site.archivedSince = undefined;
+    },
+  },
+  'put back some copied disks': {
+    isRisky: true,
+    needs: ['copy the disks', 'scale'],
+    applies: (site) => hasThree(site) && site.copied !== undefined,
+    async run(site, world, choice) {
+      const current = site.store.latest;
+      const disks = readdirSync(join(site.directory, 'copy')).slice(0, 1 + (choice % 2));
+      await world.nextWrite(site);
+      await site.run('stop');
+      for (const disk of disks) {
+        const path = `${membersIn(site)}/${disk}`;
+        world.shell(`rm -rf ${path} && cp -a ${site.name}/copy/${disk} ${path}`);
+      }
+      await start(world, site);
+      // Two disks can have had the only copies of the last write.
+      if (disks.length > 1)
+        await world.goesBack(site, 'the third disk', (to) => contains(to, current));
+      site.archivedSince = undefined;
+    },
+  },
+  'lose the destination for a while': {
+    applies: isArchived,
+    async run(site, world) {
+      const { destination } = site;
+      world.shell(`mv ${destination} away && touch ${destination}`);
+      await until('status', `doctor to notice that ${site.name} is not archived`, async () => {
+        const { isOk, output } = await site.ask(['doctor']);
+        return isOk ? output : undefined;
+      });
+      world.shell(`rm -r ${destination} && mv away ${destination}`);
+    },
+  },
+};

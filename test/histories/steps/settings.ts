@@ -1,0 +1,131 @@
+// Changes of cluster.yaml, of users and of the release.
+import { Client } from '../../../node/src/client/index.ts';
+import { serverBinary } from '../../support/paths.ts';
+import { filesAt } from '../checks.ts';
+import { applied, archived, deploy, start } from '../operator.ts';
+import type { Settings, Site } from '../site.ts';
+import { ENCRYPTION, PERMISSIONS, type World } from '../world.ts';
+import { backUp } from './data.ts';
+import { isInUse, isPrimary, pick, type Steps } from './step.ts';
+
+export const NEW_KEY = 'openssl rand -hex 32 >> key';
+
+/** Higher than in any earlier file, as the manual says to choose it. */
+const next = (site: Site, read: (settings: Settings) => number | undefined): number =>
+  1 + Math.max(...site.earlierSettings.map((settings) => read(settings) ?? 0));
+
+async function declare(site: Site, world: World, clients: Settings['clients']): Promise<void> {
+  for (const peer of world.peersOf(site)) peer.write({ clients });
+  await applied(site);
+}
+
+function rotate(site: Site, key: 'caGeneration' | 'certificateGeneration'): Promise<void> {
+  return deploy(site, { tls: { ...site.settings.tls, [key]: next(site, ({ tls }) => tls[key]) } });
+}
+
+const hasTls = (site: Site): boolean => isInUse(site) && site.settings.tls.mode === 'mutual';
+const hasLogins = (site: Site): boolean => isPrimary(site) && site.store.requiresLogin;
+
+export const SETTINGS: Steps = {
+  scale: {
+    applies: isPrimary,
+    run: (site) => deploy(site, { members: site.settings.members === 1 ? 3 : 1 }),
+  },
+  'rotate the CA': { applies: hasTls, run: (site) => rotate(site, 'caGeneration') },
+  'rotate the certificates': {
+    applies: hasTls,
+    run: (site) => rotate(site, 'certificateGeneration'),
+  },
+  'add a backup key': {
+    applies: isPrimary,
+    async run(site, world) {
+      world.shell(NEW_KEY);
+      const all = world.sites.filter(isInUse);
+      const others = all.filter((one) => one !== site);
+      for (const one of [...others, site])
+        await deploy(one, { backup: { ...one.settings.backup, encryption: ENCRYPTION } });
+      for (const one of all.filter(isPrimary)) await backUp(one, world);
+      for (const one of all) one.plainFiles ??= new Set(filesAt(world, one));
+    },
+  },
+  'leave out the backup key': {
+    needs: ['add a backup key'],
+    applies: (site) => isPrimary(site) && site.plainFiles !== undefined,
+    async run(site, world) {
+      await backUp(site, world);
+      site.write({ backup: { ...site.settings.backup, encryption: undefined } });
+      await backUp(site, world);
+    },
+  },
+  'declare a client': {
+    applies: isPrimary,
+    run(site, world, choice) {
+      const name = pick(['app', 'billing'], choice);
+      const generation = next(site, ({ clients }) => clients[name]?.credentialGeneration);
+      const client = { credentialGeneration: generation, permissions: PERMISSIONS };
+      return declare(site, world, { ...site.settings.clients, [name]: client });
+    },
+  },
+  'remove a client': {
+    needs: ['declare a client'],
+    applies: (site) => isPrimary(site) && site.declared.size > 0,
+    run(site, world, choice) {
+      const { [pick([...site.declared.keys()], choice)]: _, ...clients } = site.settings.clients;
+      return declare(site, world, clients);
+    },
+  },
+  'add a user': {
+    needs: ['declare a client'],
+    applies: hasLogins,
+    async run(site) {
+      const user = `user${Date.now()}`;
+      await site.run('ctl', 'user', 'add', `${user}:secret`);
+      await site.run('ctl', 'user', 'grant-role', user, 'root');
+      site.store.users.push({
+        title: `the old password of ${user}`,
+        login: { user, password: 'secret' },
+      });
+    },
+  },
+  'revoke a password': {
+    isRisky: true,
+    needs: ['add a user', 'declare a client'],
+    applies: (site) => hasLogins(site) && site.store.users.length > 0,
+    async run(site, world, choice) {
+      const credential = site.store.users.shift()!;
+      using root = new Client(site.root);
+      const { user = '' } = credential.login;
+      world.log(
+        `(cd ${site.name} && binnacle ctl user ${choice % 2 ? 'passwd' : 'delete'} ${user})`,
+      );
+      // A restore of an earlier state of a lost site can have removed the user.
+      if (!(await root.auth.users()).includes(user)) return;
+      await (choice % 2 ? root.auth.changePassword(user, 'other') : root.auth.deleteUser(user));
+      site.store.revoked.push(credential);
+    },
+  },
+  'apply earlier settings': {
+    isRisky: true,
+    applies: (site) => isInUse(site) && site.earlierSettings.length > 1,
+    async run(site, _, choice) {
+      // That setting starts a drill whenever it is applied.
+      const earlier = site.earlierSettings.filter(({ standby }) => standby?.promote !== 'detached');
+      site.settings = earlier[Math.floor(((earlier.length - 1) * choice) / 12)]!;
+      await deploy(site, {});
+      site.archivedSince = undefined;
+    },
+  },
+  upgrade: {
+    applies: (site) => isInUse(site) && site.binary !== serverBinary,
+    async run(_, world) {
+      const old = world.sites.filter((one) => one.binary !== serverBinary);
+      for (const site of old.toSorted((a, b) => +isPrimary(a) - +isPrimary(b))) {
+        if (isInUse(site)) await site.run('stop');
+        world.log(`# ${site.name} gets this release`);
+        site.binary = serverBinary;
+        if (isInUse(site)) await start(world, site);
+        if (isPrimary(site) && site.settings.backup.continuous) await archived(site);
+      }
+    },
+  },
+};
