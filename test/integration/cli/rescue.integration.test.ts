@@ -29,13 +29,14 @@ function run(...args: string[]): Promise<Outcome> {
 interface Finding {
   /** Set for findings about a reachable member. */
   readonly member?: string;
+  readonly cluster?: object;
   readonly severity: string;
   readonly what: string;
 }
 
 async function findings(): Promise<Finding[]> {
   const { stdout } = await run('doctor', '-w', 'json');
-  return (JSON.parse(stdout) as Finding[]).filter(({ member }) => member === undefined);
+  return (JSON.parse(stdout) as Finding[]).filter((one) => !one.member && !one.cluster);
 }
 
 async function keysLeft(): Promise<number> {
@@ -50,7 +51,7 @@ test('a healthy cluster is reported as healthy', async () => {
   const { code, stdout } = await run('doctor');
   expect({ code, stdout }).toEqual({
     code: 0,
-    stdout: '3 of 3 members responded; 3 voting.\nNo problems found.\n',
+    stdout: 'The cluster is serving.\n3 of 3 members responded; 3 voting.\nNo problems found.\n',
   });
 });
 

@@ -62,7 +62,7 @@ test('a new pod waits until both certificates have its name', async () => {
     startProblemOf(3),
     `the peer certificate lacks the name ${NET}.4, and the server certificate lacks`,
   );
-  expect(await doctor()).toMatch(/^3 of 3 members responded; 3 voting\.\nNo problems/);
+  expect(await doctor()).toMatch(/serving\.\n3 of 3 members responded; 3 voting\.\nNo problems/);
   const report: unknown = await (await fetch(`http://${NET}.4:2381/probe/tls`)).json();
   expect(report).toMatchObject({ peer: { trust: [expect.any(String)] } });
   await provide('peer', ALL);
