@@ -27,6 +27,8 @@ export class Archiver {
   private writer: TimelineWriter | undefined;
   private succession: Succession | undefined;
   private abandoned: string | undefined;
+  /** Where the last step found that the log does not continue. */
+  private brokenEnd: string | undefined;
   /** The last timeline of another archiver that this one has looked at. */
   private concurrentTimeline = '';
   private reported = '';
@@ -144,7 +146,11 @@ export class Archiver {
     this.isAwake = false;
     const writer = await this.attached();
     const progress = await writer.stream.step();
-    if (progress === 'unstamped') this.abandoned = writer.id;
+    const end = `${writer.id} ${writer.stream.tail.index}`;
+    // The log still has the timeline's end, but a hole before the next timestamp entry.
+    const isStuck = progress === 'broken' && this.brokenEnd === end;
+    this.brokenEnd = progress === 'broken' ? end : undefined;
+    if (progress === 'unstamped' || isStuck) this.abandoned = writer.id;
     if (progress === 'broken' || progress === 'unstamped') writer.isStale = true;
     if (writer.isStale) return true;
     await this.report(writer);
