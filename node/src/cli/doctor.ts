@@ -13,6 +13,8 @@ import { TLS_DIR_VARIABLE } from './ctl/pod-access.ts';
 import { clientFindings, clientStatuses } from '../status/clients.ts';
 import { clusterState, stateNote } from '../status/cluster-state.ts';
 import type { Additions, Observation } from '../status/observation.ts';
+import { podFindings } from '../status/member-pods.ts';
+import { responds } from '../status/rejections.ts';
 import { diagnose } from '../status/diagnose.ts';
 import { memberNotes } from '../status/member-notes.ts';
 import { migrationLine, migrationNotes, observeMigration } from './doctor/migration.ts';
@@ -75,9 +77,11 @@ export async function findingsOf(flags: Flags, seen: Observation, added: readonl
   const declared = await declaredFindings(flags, seen, reconciler?.conditions ?? []);
   const reported = [...promotionNotes(seen), ...declared, ...(reconciler?.findings ?? [])];
   const ready = reported.filter(({ severity }) => severity === 'note');
+  // A pod that waits for its operator has closed its client port, which is no second problem.
+  const isExplained = waiting?.effect === 'waiting' && !seen.endpoints.some(responds);
   const findings = [
     ...(waiting === undefined ? [] : [waiting]),
-    ...diagnose(seen),
+    ...(isExplained ? podFindings(seen) : diagnose(seen)),
     ...reported.filter((one) => !ready.includes(one)),
     ...added,
   ];

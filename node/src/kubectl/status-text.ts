@@ -1,7 +1,7 @@
 // Formats the status of a cluster on Kubernetes.
 import { sizeText } from '../base/humanize.ts';
 import {
-  conditionLine,
+  causeLines,
   noticeLines,
   isInProgress,
   needsAttention,
@@ -120,8 +120,8 @@ function reconcilerLines(
   const open = (status?.conditions ?? []).filter(({ reason }) => reason !== 'UpToDate');
   const isApplied = !open.some((one) => isInProgress(one) || one.reason === 'Failed');
   const details = [
-    ...open.map((one): Line => [
-      `            ${conditionLine(one)}`,
+    ...causeLines(open).map(([line, one]): Line => [
+      `            ${line}`,
       needsAttention(one) ? 'red' : 'yellow',
     ]),
     ...(status?.conditions ?? [])

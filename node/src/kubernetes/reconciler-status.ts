@@ -80,6 +80,17 @@ export const statusAgeMs = ({ lastProbeTime }: ReconcilerStatus, nowMs: number):
 export const conditionLine = ({ type, message }: StatusCondition): string =>
   `${type.toLowerCase()}: ${message}`.replace(/[\p{Cc}\s]+/gu, ' ');
 
+/** One line for the conditions that have the same cause, with the first of them. */
+export function causeLines(conditions: readonly StatusCondition[]): [string, StatusCondition][] {
+  const causes = Map.groupBy(conditions, ({ reason, message }) => `${reason} ${message}`);
+  return [...causes.values()].flatMap(([first, ...others]) => {
+    if (first === undefined) return [];
+    const line = conditionLine(first);
+    const types = others.map(({ type }) => `, ${type.toLowerCase()}`).join('');
+    return [[line.replace(':', `${types}:`), first]];
+  });
+}
+
 export const noticeLines = (condition: StatusCondition): string[] =>
   [condition.notices ?? [], condition.outdatedClients ?? []]
     .flat()

@@ -17,6 +17,11 @@ test('progress is a note, and a failure a warning', () => {
   ]);
 });
 
+test('a cause that stops several tasks is reported once', () => {
+  const failed = testStatus({ Rollout: ['Failed', 'no access'], Volumes: ['Failed', 'no access'] });
+  expect(found(JSON.stringify(failed))).toEqual(['warning rollout, volumes: no access']);
+});
+
 test('an old status, or one of another configuration, is not believed', () => {
   expect(found(JSON.stringify(status), probedMs + 3_600_000)).toEqual([
     expect.stringContaining('warning the reconciler has not checked the cluster for'),

@@ -6,7 +6,7 @@ import {
   RECONCILER_STOPPED,
   STALE_STATUS_MS,
   STATUS_KEY,
-  conditionLine,
+  causeLines,
   isInProgress,
   needsAttention,
   noticeLines,
@@ -60,8 +60,7 @@ export function reconcilerFindings(
       what,
       advice: 'nothing, if that is done or not needed',
     }));
-  const open = conditions.flatMap((condition): Finding | [] => {
-    const what = conditionLine(condition);
+  const open = causeLines(conditions).flatMap(([what, condition]): Finding | [] => {
     if (needsAttention(condition))
       return { severity: 'warning', what, advice: 'fix that cause; the reconciler keeps trying' };
     if (!isInProgress(condition)) return [];
