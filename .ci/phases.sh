@@ -130,12 +130,13 @@ memory_seeds() {
 
 phase_memory() { memory_seeds; }
 
-prepare_histories() { require_history; }
+prepare_histories() { prepare_deployments; }
 
 phase_histories() {
   local status=0
   step npm run --silent test:histories -- test/histories/regressions/*.json || status=1
   step npm run --silent test:histories -- --seeds 12 || status=1
+  step npm run --silent test:e2e -- --all histories || status=1
   return "$status"
 }
 

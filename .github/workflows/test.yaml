@@ -76,9 +76,9 @@ jobs:
           go-version-file: test/conformance/go.mod
           cache-dependency-path: test/conformance/**/go.sum
       # The e2e phase runs the README's commands, here with Pulumi's own plugins.
-      - if: matrix.phases == 'e2e' || matrix.phases == 'manual'
+      - if: matrix.phases == 'e2e' || matrix.phases == 'manual' || matrix.phases == 'histories'
         uses: pulumi/actions@8582a9e8cc630786854029b4e09281acd6794b58 # v6.6.1
-      - if: matrix.phases == 'e2e' || matrix.phases == 'manual'
+      - if: matrix.phases == 'e2e' || matrix.phases == 'manual' || matrix.phases == 'histories'
         run: sudo apt-get update -qq
       # The runner image's are too old. etcd-client-py has no build for Python 3.15.
       - name: Install GCC, Java and Python

@@ -1,10 +1,9 @@
 // What must be true after each step, once the sites have come to rest.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Violation, must, until } from './invariants.ts';
 import { describe } from './model.ts';
-import { applied, followAdvice } from './operator.ts';
+import { applied, archived, followAdvice } from './operator.ts';
 import type { Site } from './site.ts';
 import { WRITTEN, checkRejected, intrudersOf } from './traffic.ts';
 import type { World } from './world.ts';
@@ -21,26 +20,25 @@ export async function checkWorld(world: World): Promise<void> {
 
 const CHECKS = {
   async primary(world: World, site: Site) {
+    const sinceMs = Date.now();
     await world.nextWrite(site);
     const [fork] = site.store.forks;
     const loss = fork && `${describe(fork.from)} to ${describe(fork.to)}`;
     must(fork === undefined, 'no loss', `without notice, ${site.name} went back from ${loss}`);
     await applied(site);
+    if (site.settings.backup.continuous) await archived(site, sinceMs);
     await becomesHealthy(world, site);
     await world.traffic.verify(site);
     try {
       await Promise.all(intrudersOf(site.store).map((one) => checkRejected(site, one)));
-      checkEncrypted(world, site);
+      checkEncrypted(site);
     } catch (error) {
       if (!(error instanceof Violation)) throw error;
       world.report(error);
     }
   },
 
-  async standby(world: World, site: Site) {
-    await catchesUp(world, site);
-    await becomesHealthy(world, site);
-  },
+  standby: catchesUp,
 
   async 'stepped down'(_: World, site: Site) {
     const { isOk, output } = await site.ask(['doctor']);
@@ -55,38 +53,36 @@ async function becomesHealthy(world: World, site: Site): Promise<void> {
     if (isOk) return undefined;
     if (Date.now() > adviceMs && (await followAdvice(world, site, output)))
       adviceMs = Date.now() + PATIENCE_MS;
-    await sleep(700);
     return output;
   });
 }
 
-/** Resolves when its status shows what the primary has acknowledged so far. */
+/** Resolves when doctor is content, and shows what the primary has acknowledged so far. */
 export async function catchesUp(world: World, site: Site): Promise<void> {
   const wanted = site.store.latest.acknowledged?.revision ?? 0;
   let adviceMs = Date.now() + PATIENCE_MS;
   await until('status', `${site.name} to have revision ${wanted}`, async () => {
-    const status = await site.status();
-    const revisions = [...status.matchAll(/following .*?revision (\d+)/g)].map(([, n]) => +n!);
+    const { isOk, output } = await site.ask(['doctor']);
+    const revisions = [...output.matchAll(/following .*?revision (\d+)/g)].map(([, n]) => +n!);
     const newest = site.store.latest.acknowledged?.revision ?? 0;
     // A round's last write takes the lock.
     const isCurrent = (revision: number) => revision >= wanted && revision <= newest + 20;
-    if (revisions.length > 0 && revisions.every(isCurrent)) return undefined;
-    if (Date.now() < adviceMs) return status;
-    const { isOk, output } = await site.ask(['doctor']);
-    if (!isOk && (await followAdvice(world, site, output))) adviceMs = Date.now() + PATIENCE_MS;
-    return status + output;
+    if (isOk && revisions.length > 0 && revisions.every(isCurrent)) return undefined;
+    if (!isOk && Date.now() > adviceMs && (await followAdvice(world, site, output)))
+      adviceMs = Date.now() + PATIENCE_MS;
+    return output;
   });
 }
 
-export function filesAt(world: World, site: Site): string[] {
-  const directory = join(world.directory, site.destination);
-  return existsSync(directory) ? readdirSync(directory).map((name) => join(directory, name)) : [];
+export function filesAt({ objectsDirectory }: Site): string[] {
+  if (!existsSync(objectsDirectory)) return [];
+  return readdirSync(objectsDirectory).map((name) => join(objectsDirectory, name));
 }
 
-function checkEncrypted(world: World, site: Site): void {
+function checkEncrypted(site: Site): void {
   const { plainFiles } = site;
   if (plainFiles === undefined) return;
-  for (const file of filesAt(world, site).filter((one) => !plainFiles.has(one))) {
+  for (const file of filesAt(site).filter((one) => !plainFiles.has(one))) {
     const bytes = contentsOf(file);
     const isPlain = bytes.includes(WRITTEN) || bytes.subarray(0, 4).equals(ZSTD_MAGIC);
     must(!isPlain, 'encryption', `${file} is not encrypted`);

@@ -1,7 +1,7 @@
 // Draws a history from a seed.
 import * as fc from 'fast-check';
+import type { Driver } from './driver.ts';
 import { SITES, type History, type Setup } from './history.ts';
-import { STEPS } from './steps/index.ts';
 
 /** True in `percent` of the cases. */
 const chance = (percent: number) => fc.noBias(fc.nat(99)).map((n) => n < percent);
@@ -17,10 +17,11 @@ const setups: fc.Arbitrary<Setup> = fc.record({
   startsWithLastRelease: chance(10),
 });
 
-const NAMES = Object.keys(STEPS);
+/** The last release has faults that would end a history before its upgrade. */
+const BEFORE_UPGRADE = ['back up', 'compact', 'declare a client', 'scale', 'set up a standby'];
 
 /** Shrinks only by leaving out steps, because each attempt takes a minute. */
-export const stepsAmong = (names: readonly string[] = NAMES, minLength = 0) =>
+export const stepsAmong = (names: readonly string[], minLength = 0) =>
   fc.array(
     fc.noShrink(
       fc.record({
@@ -32,22 +33,26 @@ export const stepsAmong = (names: readonly string[] = NAMES, minLength = 0) =>
     { minLength, maxLength: 400 },
   );
 
-/** Most faults are where data goes back, or changes its site. */
-const weighted = NAMES.map((name) => ({
-  arbitrary: fc.constant(name),
-  weight: STEPS[name]?.isRisky ? 4 : 1,
-}));
-
 /** Each history uses a few kinds of steps, so that they meet often, and those that they need. */
-const histories = fc.record({
-  setup: setups,
-  steps: fc.uniqueArray(fc.oneof(...weighted), { minLength: 8, maxLength: 8 }).chain((names) => {
-    const needed = names.flatMap((name) => STEPS[name]?.needs ?? []);
+function stepsOf({ steps }: Pick<Driver, 'steps'>) {
+  const weighted = Object.entries(steps).map(([name, { isRisky }]) => ({
+    arbitrary: fc.constant(name),
+    weight: isRisky ? 4 : 1,
+  }));
+  return fc.uniqueArray(fc.oneof(...weighted), { minLength: 8, maxLength: 8 }).chain((names) => {
+    const needed = names.flatMap((name) => steps[name]?.needs ?? []);
     return stepsAmong([...names, ...names, ...new Set(needed)], 400);
-  }),
-});
+  });
+}
 
-export async function historyOf(seed: number): Promise<History> {
-  const [history] = await fc.sample(fc.noBias(histories), { seed, numRuns: 1 });
-  return history!;
+export async function historyOf(
+  driver: Omit<Driver, 'createSites'>,
+  seed: number,
+): Promise<History> {
+  const parts = fc.tuple(setups, stepsAmong(BEFORE_UPGRADE, 4), stepsOf(driver));
+  const [drawn] = await fc.sample(fc.noBias(parts), { seed, numRuns: 1 });
+  const [setup, early, steps] = drawn!;
+  const upgrade = { step: 'upgrade', site: 'east', choice: 0 } as const;
+  const first = setup.startsWithLastRelease ? [...early.slice(0, 4), upgrade] : [];
+  return { setup: driver.adapt(setup), steps: [...first, ...steps] };
 }

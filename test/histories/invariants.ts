@@ -1,8 +1,8 @@
 // The invariants of docs/design/operator-histories.md, by their names there.
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const LIMIT_MS = 60_000;
-const PAUSE_MS = 300;
+const LIMIT_MS = process.env['E2E'] ? 360_000 : 90_000;
+const PAUSE_MS = 200;
 
 export type Invariant =
   | 'no loss'
@@ -37,9 +37,11 @@ export async function until(
 ): Promise<void> {
   const endMs = Date.now() + LIMIT_MS;
   for (;;) {
+    const beganMs = Date.now();
     const obstacle = await attempt();
     if (obstacle === undefined) return;
     must(Date.now() < endMs, invariant, `waited in vain for ${what}:\n${obstacle}`);
-    await sleep(PAUSE_MS);
+    // Most attempts start a program, which must leave the CPU to the clusters.
+    await sleep(PAUSE_MS + Math.min(2 * (Date.now() - beganMs), LIMIT_MS / 30));
   }
 }

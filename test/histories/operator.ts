@@ -1,22 +1,18 @@
 // How the operator deploys settings, and reacts to what the product prints.
+import { inspect } from 'node:util';
+import { Client } from '../../node/src/client/index.ts';
 import { must, until } from './invariants.ts';
-import type { Settings, Site } from './site.ts';
-import { ENCRYPTION, type World } from './world.ts';
+import type { Result, Settings, Site } from './site.ts';
+import type { World } from './world.ts';
 
 const ATTEMPTS = 4;
 
 export async function applied(site: Site): Promise<void> {
-  await until('advice', `${site.name} to apply cluster.yaml`, async () => {
-    const { isOk, stdout, output } = await site.ask(['status', '--json']);
-    const { configuration } = JSON.parse(stdout || '{}') as { configuration?: { state: string } };
-    must(
-      configuration?.state !== 'rejected',
-      'advice',
-      `${site.name} rejects its file:\n${output}`,
-    );
-    return isOk && configuration?.state === 'applied' ? undefined : output;
-  });
-  if (site.role === 'primary') noteClients(site);
+  const { settings } = site;
+  if (site.appliedSettings !== settings)
+    await until('advice', `${site.name} to apply its settings`, () => site.unapplied());
+  site.appliedSettings = settings;
+  if (site.role === 'primary') await noteClients(site);
 }
 
 export async function deploy(site: Site, changes: Partial<Settings>): Promise<void> {
@@ -25,7 +21,7 @@ export async function deploy(site: Site, changes: Partial<Settings>): Promise<vo
 }
 
 /** Removing a client, or raising its generation, revokes the credentials that it had. */
-function noteClients(site: Site): void {
+async function noteClients(site: Site): Promise<void> {
   const { declared, store, settings } = site;
   for (const [name, credential] of declared) {
     if ((settings.clients[name]?.credentialGeneration ?? Infinity) <= credential.generation)
@@ -35,32 +31,40 @@ function noteClients(site: Site): void {
   }
   for (const [name, { credentialGeneration }] of Object.entries(settings.clients)) {
     const generation = Math.max(credentialGeneration, declared.get(name)?.generation ?? 0);
-    declared.set(name, { ...site.credentialOf(name), generation });
+    const title = `the old credentials of client ${name}`;
+    declared.set(name, { title, login: await site.credentialOf(name), generation });
     store.requiresLogin = true;
   }
 }
 
-/** Runs a command. While it is refused, follows the advice and repeats it. */
-export async function insist(world: World, site: Site, ...command: string[]): Promise<string> {
+/** While it is refused, follows the advice and repeats it. */
+async function persist(world: World, site: Site, action: () => Promise<Result>): Promise<string> {
   for (let attempt = 1; ; attempt++) {
-    const { isOk, output } = await site.attempt(...command);
+    const { isOk, output } = await action();
     if (isOk) return output;
     const hasActed = attempt < ATTEMPTS && (await followAdvice(world, site, output));
-    must(hasActed, 'advice', `\`binnacle ${command.join(' ')}\` fails in ${site.name}:\n${output}`);
+    must(hasActed, 'advice', `the last command fails in ${site.name}:\n${output}`);
   }
 }
 
-export const start = (world: World, site: Site) => insist(world, site, 'up', '--detach');
+export const insist = (world: World, site: Site, ...command: string[]): Promise<string> =>
+  persist(world, site, () => site.attempt(...command));
+
+export async function start(world: World, site: Site): Promise<void> {
+  site.appliedSettings = undefined;
+  await persist(world, site, () => site.start());
+}
 
 /** @returns false if it has none that the operator understands */
 export async function followAdvice(world: World, site: Site, text: string): Promise<boolean> {
-  const { backup, bootstrap, standby } = site.settings;
+  const { encrypts, bootstrap, standby } = site.settings;
   const primary = world.primaryOf(site);
   const timeline = /standby\.from\.timeline\D+(\d{4}-\w{8})/.exec(text)?.[1];
   const [, command] =
-    /`(?:npx )?binnacle ((?:backup (?:run|verify)|archive --base|ctl \w+)[^`]*)`/.exec(text) ?? [];
-  if (/encrypt/.test(text) && backup.encryption === undefined)
-    site.write({ backup: { ...backup, encryption: ENCRYPTION } });
+    /`(?:npx |kubectl )?binnacle ((?:backup (?:run|verify)|archive --base|ctl \w+)[^`]*)`/.exec(
+      text,
+    ) ?? [];
+  if (/encrypt/.test(text) && !encrypts) site.write({ encrypts: true });
   else if (
     /bootstrap(\.|: \{ )from/.test(text) &&
     bootstrap === undefined &&
@@ -72,7 +76,9 @@ export async function followAdvice(world: World, site: Site, text: string): Prom
       ...standby,
       from: { ...primary.asSource, ...(timeline && { timeline }) },
     });
+  else if (text.includes('run `kubectl binnacle restore`')) await site.run('restore', '--yes');
   else if (command !== undefined) await site.attempt(...command.split(' '));
+  else if (text.includes('apply the configuration again')) site.write({});
   else return false;
   return true;
 }
@@ -83,12 +89,12 @@ function refollow(site: Site, standby: NonNullable<Settings['standby']>): boolea
   return isNew;
 }
 
-/** Resolves when the status says that everything acknowledged so far can be restored. */
-export async function archived(site: Site): Promise<void> {
-  const wantedMs = Date.now();
+/** Resolves when the cluster says that everything acknowledged until then can be restored. */
+export async function archived(site: Site, wantedMs = Date.now()): Promise<void> {
   await until('backups', `the archive of ${site.name}`, async () => {
-    const { output } = await site.ask(['archive', '--status']);
-    const untilMs = Date.parse(/restorable until (\S+Z)/.exec(output)?.[1] ?? '');
-    return untilMs >= wantedMs ? undefined : output;
+    using client = new Client(site.root);
+    const status = await client.archive.status().catch(String);
+    const isCurrent = typeof status === 'object' && status.archivedMs >= wantedMs;
+    return isCurrent ? undefined : inspect(status);
   });
 }

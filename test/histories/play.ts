@@ -1,16 +1,15 @@
-// Carries out one history.
-import { realpathSync, rmSync } from 'node:fs';
+// Carries out one history, and describes its failure.
+import { realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LAST_RELEASE, rootOf } from '../e2e/cluster/releases.ts';
 import { scratchDirectory } from '../support/paths.ts';
 import { checkBackups, checkWorld } from './checks.ts';
+import type { Driver } from './driver.ts';
 import type { History, Step } from './history.ts';
 import { Violation } from './invariants.ts';
 import { start } from './operator.ts';
-import { STEPS } from './steps/index.ts';
+import type { Site } from './site.ts';
 import { NEW_KEY } from './steps/settings.ts';
-import { isInUse } from './steps/step.ts';
-import { World, reservePorts } from './world.ts';
+import { World } from './world.ts';
 
 export interface Outcome {
   /** Without the steps that were skipped or not reached. */
@@ -26,37 +25,40 @@ export interface PlayOptions {
   readonly echo: (line: string) => void;
 }
 
-export async function play({ setup, steps }: History, options: PlayOptions): Promise<Outcome> {
-  using ports = await reservePorts();
+export async function play<S extends Site>(
+  driver: Driver<S>,
+  { setup, steps }: History,
+  { maxSteps, echo }: PlayOptions,
+): Promise<Outcome> {
   const directory = realpathSync(scratchDirectory('history'));
-  const world = new World(directory, setup, ports.first, options.echo);
+  const world = new World<S>(directory, setup, echo);
   const played: Step[] = [];
-  // The clusters run detached, so they would outlive Ctrl-C.
-  const killAll = () => world.sites.filter(isInUse).forEach((site) => site.kill());
-  process.once('exit', killAll);
+  const stack = new AsyncDisposableStack();
   try {
+    world.shell(NEW_KEY);
+    stack.defer(() => world.traffic.stop());
+    for (const site of await driver.createSites(world, stack)) world.add(stack.use(site));
     await begin(world);
     for (const step of steps) {
       const site = world.sites.find(({ name }) => name === step.site)!;
-      const kind = STEPS[step.step];
+      const kind = driver.steps[step.step];
       if (kind === undefined) throw new Error(`there is no step "${step.step}"`);
       if (!kind.applies(site, world)) continue;
       played.push(step);
       world.log(`\n# ${played.length}. ${step.site}: ${step.step}`);
       await kind.run(site, world, step.choice);
       await checkWorld(world);
-      if (played.length === options.maxSteps) break;
+      if (played.length === maxSteps) break;
     }
     for (const site of world.sites) if (site.role === 'primary') await checkBackups(site);
   } catch (error) {
-    if (!(error instanceof Violation)) throw error;
-    world.violations.push(error);
-  } finally {
-    process.off('exit', killAll);
-    killAll();
-    await world.traffic.stop();
+    // Such as a request of the operator that a serving cluster does not answer.
+    const other = () => new Violation('advice', `${(error as Error).stack}`);
+    world.violations.push(error instanceof Violation ? error : other());
   }
   const { violations, transcript } = world;
+  for (const site of world.sites) site.hasFailed = violations.length > 0;
+  await stack.disposeAsync();
   if (violations.length === 0) rmSync(directory, { recursive: true, maxRetries: 5 });
   return { played: { setup, steps: played }, violations, transcript, directory };
 }
@@ -64,15 +66,26 @@ export async function play({ setup, steps }: History, options: PlayOptions): Pro
 async function begin(world: World): Promise<void> {
   const { setup, sites } = world;
   const east = sites[0]!;
-  world.shell(NEW_KEY);
-  if (setup.startsWithLastRelease) {
-    world.log('# binnacle is the last release');
-    for (const site of sites) site.binary = join(rootOf(LAST_RELEASE), 'node/bin/binnacle');
-  }
+  if (setup.startsWithLastRelease) world.log('# with the last release');
   Object.assign(east, { role: 'primary', hasClients: true, mayAcknowledge: true });
-  east.store.requiresLogin = setup.declaresClient;
+  east.store.requiresLogin = setup.declaresClient && !setup.startsWithLastRelease;
   if (setup.encrypts) east.plainFiles = new Set();
   east.write({});
   await start(world, east);
   await checkWorld(world);
+}
+
+export const summaryOf = ({ played }: Outcome): string =>
+  played.steps.map(({ step, site }) => `${site}: ${step}`).join('; ');
+
+/** Also saves the history. */
+export function explain({ played, violations, transcript, directory }: Outcome): string {
+  const file = join(directory, 'history.json');
+  writeFileSync(file, `${JSON.stringify(played, undefined, 2)}\n`);
+  return [
+    ...violations.map(({ invariant, message }) => `Violated (${invariant}): ${message}`),
+    '\nThe commands, in an empty directory:\n',
+    ...transcript,
+    `\nThe history is in ${file}, next to the files of its sites.`,
+  ].join('\n');
 }

@@ -6,24 +6,32 @@
  *   --seed N       start at this seed, and run only it unless --seeds is given
  *   --seeds COUNT  the number of seeds
  *   --steps COUNT  the length of each seed's history
+ *   --without STEP leave out this step, to search past a known fault. May be repeated
  *   --shrink       leave out every step that a failure does not need
  *   --verbose      print the commands as they run
  */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import * as fc from 'fast-check';
 import { Report } from '../support/report.ts';
 import { historyOf, stepsAmong } from './generator.ts';
 import type { History } from './history.ts';
-import { play, type Outcome } from './play.ts';
+import { LOCAL } from './local/driver.ts';
+import { explain, play, summaryOf, type Outcome } from './play.ts';
 
 const DEFAULT_SEEDS = [1, 2];
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
 const { values, positionals: files } = parseArgs({
   allowPositionals: true,
-  options: { seed: text, seeds: text, steps: text, shrink: flag, verbose: flag },
+  options: {
+    seed: text,
+    seeds: text,
+    steps: text,
+    shrink: flag,
+    verbose: flag,
+    without: { ...text, multiple: true },
+  },
 });
 const numbers = [values.seed ?? 1, values.seeds ?? 1, values.steps ?? 6].map(Number);
 if (!numbers.every((number) => Number.isInteger(number) && number > 0))
@@ -31,6 +39,9 @@ if (!numbers.every((number) => Number.isInteger(number) && number > 0))
 const [first, length, maxSteps] = numbers as [number, number, number];
 const isDefault = values.seed === undefined && values.seeds === undefined;
 const seeds = isDefault ? DEFAULT_SEEDS : Array.from({ length }, (_, at) => first + at);
+const drawn = Object.fromEntries(
+  Object.entries(LOCAL.steps).filter(([name]) => !values.without?.includes(name)),
+);
 const echo = values.verbose ? console.log : () => {};
 
 /** Keeps the smallest history that violates the same invariant. */
@@ -38,9 +49,9 @@ async function shrink(failed: Outcome): Promise<Outcome> {
   const { setup, steps } = failed.played;
   const { invariant } = failed.violations[0]!;
   let smallest = failed;
-  const holds = fc.property(stepsAmong(), async (fewer) => {
+  const holds = fc.property(stepsAmong(Object.keys(LOCAL.steps)), async (fewer) => {
     if (fewer.length === steps.length) return false;
-    const outcome = await play({ setup, steps: fewer }, { maxSteps: Infinity, echo });
+    const outcome = await play(LOCAL, { setup, steps: fewer }, { maxSteps: Infinity, echo });
     const isSame = outcome.violations.some((one) => one.invariant === invariant);
     if (isSame) smallest = outcome;
     return !isSame;
@@ -49,33 +60,18 @@ async function shrink(failed: Outcome): Promise<Outcome> {
   return smallest;
 }
 
-function explain({ played, violations, transcript, directory }: Outcome): string {
-  const file = join(directory, 'history.json');
-  writeFileSync(file, JSON.stringify(played, undefined, 2));
-  return [
-    ...violations.map(({ invariant, message }) => `Violated (${invariant}): ${message}`),
-    '\nThe commands, in an empty directory:\n',
-    ...transcript,
-    `\nThe sites' logs are in ${directory}. To repeat it: npm run test:histories -- ${file}`,
-  ].join('\n');
-}
-
 const report = new Report();
 
 async function test(title: string, history: History, limit: number): Promise<void> {
   const startMs = Date.now();
-  const outcome = await play(history, { maxSteps: limit, echo });
-  const steps = outcome.played.steps.map(({ step, site }) => `${site}: ${step}`).join('; ');
-  const name = `${title} (${Math.round((Date.now() - startMs) / 1000)} s): ${steps}`;
+  const outcome = await play(LOCAL, history, { maxSteps: limit, echo });
+  const name = `${title} (${Math.round((Date.now() - startMs) / 1000)} s): ${summaryOf(outcome)}`;
   if (outcome.violations.length === 0) return report.pass(name);
   report.fail(name, explain(values.shrink ? await shrink(outcome) : outcome));
 }
 
-const crashed = (title: string) => (error: unknown) => report.fail(title, error);
-for (const file of files) {
-  const history = JSON.parse(readFileSync(file, 'utf8')) as History;
-  await test(file, history, Infinity).catch(crashed(file));
-}
+for (const file of files)
+  await test(file, JSON.parse(readFileSync(file, 'utf8')) as History, Infinity);
 for (const seed of files.length > 0 ? [] : seeds)
-  await test(`seed ${seed}`, await historyOf(seed), maxSteps).catch(crashed(`seed ${seed}`));
+  await test(`seed ${seed}`, await historyOf({ ...LOCAL, steps: drawn }, seed), maxSteps);
 process.exit(report.finish());

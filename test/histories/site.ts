@@ -1,39 +1,31 @@
-// A local cluster, operated through cluster.yaml, `binnacle` and the files that the manual lists.
-import * as fs from 'node:fs';
-import { join } from 'node:path';
-import { optionsFromDirectory, type ClientOptions } from '../../node/src/client/index.ts';
-import { run } from '../support/process.ts';
-import type { SiteName } from './history.ts';
+// A cluster as its operator sees it. A driver deploys the settings, and runs the commands.
+import type { ClientOptions } from '../../node/src/client/index.ts';
+import type { Setup, SiteName } from './history.ts';
 import { must } from './invariants.ts';
 import type { Backup, Credential, Store, Write } from './model.ts';
 
-/** Small databases then have checkpoints, merged segments and snapshots. */
-const ENV = { BINNACLE_TEST_THRESHOLD_DIVISOR: '16384', NO_COLOR: '1' };
-const COMMAND_LIMIT_MS = 180_000;
+export const PERMISSIONS = [{ prefix: '/app/', access: 'readwrite' }];
 
 export interface Source {
   readonly cluster: string;
-  readonly destination: { readonly kind: 'directory'; readonly path: string };
+  readonly destination: object;
   readonly timeline?: string;
 }
 
+/** The keys that mean the same in cluster.yaml and in the chart's values. */
 export interface Settings {
-  readonly name: string;
   readonly members: number;
-  readonly local: { readonly clientPort: number; readonly peerPort: number };
   readonly tls: { mode: string; caGeneration: number; certificateGeneration: number };
   readonly clients: Readonly<Record<string, { credentialGeneration: number; permissions: object }>>;
-  readonly backup: {
-    readonly continuous: boolean;
-    readonly destination: Source['destination'];
-    readonly compression: string;
-    readonly encryption?: { readonly keyFile: string } | undefined;
-  };
+  readonly backup: { readonly continuous: boolean; readonly compression: string };
+  /** With the keys in the file `key`. */
+  readonly encrypts: boolean;
   readonly bootstrap?: { readonly from: object } | undefined;
   readonly standby?: {
     readonly from?: Source | undefined;
     readonly promote?: string | undefined;
     readonly stepDownFor?: string;
+    readonly discardSuccessor?: string;
   };
 }
 
@@ -43,12 +35,24 @@ export interface Result {
   readonly output: string;
 }
 
-export class Site {
-  readonly name: SiteName;
+/** What the sites of a history share. */
+export interface Surroundings {
   readonly directory: string;
-  binary: string;
+  readonly setup: Setup;
+  readonly store: Store;
+  readonly log: (line: string) => void;
+}
+
+export abstract class Site implements AsyncDisposable {
+  readonly name: SiteName;
   settings: Settings;
   readonly earlierSettings: Settings[] = [];
+  /** As its status has said since its last start. */
+  appliedSettings: Settings | undefined;
+  runsLastRelease: boolean;
+  /** Its logs are kept. */
+  hasFailed = false;
+  protected readonly log: (line: string) => void;
 
   // The model's view of the site.
   role: 'unused' | 'primary' | 'standby' | 'stepped down' = 'unused';
@@ -64,128 +68,72 @@ export class Site {
   undoesTo: Write | undefined;
   /** Runs the last backup or restore again, with the same flags. */
   repeat: (() => Promise<void>) | undefined;
-  /** The state in the copies of its data directories. */
+  /** The state in the copies of its disks. */
   copied: Write | undefined;
   /** Files that were at its destination before it encrypted. */
   plainFiles: ReadonlySet<string> | undefined;
   readonly declared = new Map<string, Credential & { readonly generation: number }>();
 
-  readonly #log: (line: string) => void;
-
-  constructor(
-    directory: string,
-    from: Pick<Site, 'name' | 'binary' | 'settings' | 'store'>,
-    log: (line: string) => void,
-  ) {
-    ({ name: this.name, binary: this.binary, settings: this.settings, store: this.store } = from);
-    this.directory = join(directory, this.name);
-    this.#log = log;
+  constructor(name: SiteName, { setup, store, log }: Surroundings) {
+    this.name = name;
+    this.store = store;
+    this.log = log;
+    this.runsLastRelease = setup.startsWithLastRelease;
+    const app = { credentialGeneration: 1, permissions: PERMISSIONS };
+    this.settings = {
+      members: name === 'east' ? setup.members : 1,
+      tls: { mode: setup.tls, caGeneration: 1, certificateGeneration: 1 },
+      clients: setup.declaresClient ? { app } : {},
+      backup: { continuous: setup.archives, compression: setup.compresses ? 'zstd' : 'none' },
+      encrypts: setup.encrypts,
+    };
   }
 
-  get asSource(): Source {
-    return { cluster: this.settings.name, destination: this.settings.backup.destination };
-  }
+  /** `standby.from` or `bootstrap.from` of another site. */
+  abstract get asSource(): Source;
+  /** @throws if it has no credentials yet */
+  abstract get root(): ClientOptions;
+  /** The flags of a restore of the whole cluster, and its confirmation. */
+  abstract get restoreFlags(): { readonly whole: readonly string[]; readonly yes: string };
+  /** The directory with the objects at its destination. */
+  abstract get objectsDirectory(): string;
+  /** A copy, as an intruder would keep it. */
+  abstract credentialOf(client: string): Promise<Credential['login']>;
+  /** Before the first start, so that declared clients get the same passwords. */
+  abstract copySeed(from: this): Promise<void>;
+  /** Resolves when it is ready, or needs its operator. */
+  abstract start(): Promise<Result>;
+  /** Changes to the release that `runsLastRelease` says. */
+  abstract reinstall(): Promise<void>;
+  /** Returns the status unless that says that the settings are applied. */
+  abstract unapplied(): Promise<string | undefined>;
+  /** For commands that change nothing, which the transcript leaves out. */
+  abstract ask(args: readonly string[]): Promise<Result>;
+  abstract [Symbol.asyncDispose](): Promise<void>;
+  protected abstract deploy(): void;
+  protected abstract commandLine(args: readonly string[]): string;
 
-  /** Relative to the directory of all sites. */
-  get destination(): string {
-    return this.settings.backup.destination.path.replace('../', '');
-  }
-
-  /** A file in .binnacle. */
-  path(name: string): string {
-    return join(this.directory, '.binnacle', name);
-  }
-
-  /** Replaces top-level keys of cluster.yaml. */
+  /** Replaces top-level keys, and does not wait for the result. */
   write(changes: Partial<Settings>): void {
     this.settings = { ...this.settings, ...changes };
     this.earlierSettings.push(this.settings);
-    const text = JSON.stringify(this.settings);
-    this.#log(`mkdir -p ${this.name} && echo '${text}' > ${this.name}/cluster.yaml`);
-    fs.mkdirSync(this.directory, { recursive: true });
-    fs.writeFileSync(join(this.directory, 'cluster.yaml'), text);
-  }
-
-  /** For commands that change nothing, which the transcript leaves out. */
-  async ask(args: readonly string[], timeoutMs = COMMAND_LIMIT_MS): Promise<Result> {
-    const options = { cwd: this.directory, env: ENV, timeoutMs };
-    const { code, stdout, stderr } = await run(this.binary, args, options);
-    return { isOk: code === 0, stdout, output: stdout + stderr };
+    this.deploy();
   }
 
   async attempt(...args: string[]): Promise<Result> {
-    this.#log(`(cd ${this.name} && binnacle ${args.join(' ')})`);
+    this.log(this.commandLine(args));
     const result = await this.ask(args);
-    if (!result.isOk) this.#log(result.output.trim().replace(/^/gm, '#   '));
+    if (!result.isOk) this.log(result.output.trim().replace(/^/gm, '#   '));
     return result;
   }
 
   async run(...args: string[]): Promise<string> {
     const { isOk, output } = await this.attempt(...args);
-    must(isOk, 'advice', `\`binnacle ${args.join(' ')}\` failed in ${this.name}:\n${output}`);
+    must(isOk, 'advice', `${this.commandLine(args)} has failed:\n${output}`);
     return output;
-  }
-
-  async interrupt(afterMs: number, ...args: string[]): Promise<void> {
-    this.#log(`(cd ${this.name} && timeout -s KILL ${afterMs / 1000} binnacle ${args.join(' ')})`);
-    await this.ask(args, afterMs).catch(() => {});
   }
 
   async status(): Promise<string> {
     return (await this.ask(['status'])).output;
-  }
-
-  /** The processes by name: `supervisor`, `m1` and so on. */
-  get processes(): Readonly<Record<string, number>> {
-    if (!fs.existsSync(this.path('run.json'))) return {};
-    const { supervisorPid, pids } = JSON.parse(fs.readFileSync(this.path('run.json'), 'utf8')) as {
-      supervisorPid: number;
-      pids: Record<string, number>;
-    };
-    return { supervisor: supervisorPid, ...pids };
-  }
-
-  kill(names = Object.keys(this.processes)): void {
-    const { processes } = this;
-    this.#log(`# kill -9 in ${this.name}: ${names.join(', ')}`);
-    for (const name of names) {
-      try {
-        process.kill(processes[name]!, 'SIGKILL');
-      } catch {
-        // It has exited already.
-      }
-    }
-  }
-
-  get endpoints(): string[] {
-    const { members, local, tls } = this.settings;
-    const scheme = tls.mode === 'plain' ? 'http' : 'https';
-    const ports = Array.from({ length: members }, (_, i) => local.clientPort + 10 * i);
-    return ports.map((port) => `${scheme}://127.0.0.1:${port}`);
-  }
-
-  /** @throws if its files do not exist */
-  get root(): ClientOptions {
-    const { endpoints } = this;
-    if (this.settings.tls.mode === 'mutual')
-      return { endpoints, tls: this.#pem('pki/ca.crt', 'pki/client.crt', 'pki/client.key') };
-    if (!fs.existsSync(this.path('login'))) return { endpoints };
-    return { endpoints, user: 'root', password: `${fs.readFileSync(this.path('login/password'))}` };
-  }
-
-  /** A copy, as an intruder would keep it. */
-  credentialOf(client: string): Credential {
-    const directory = `clients/${client}`;
-    const { user, password, tls } = optionsFromDirectory(this.path(directory));
-    const files = ['ca.crt', 'tls.crt', 'tls.key'].map((name) => join(directory, name));
-    const title = `the old credentials of client ${client}`;
-    if (tls !== undefined)
-      return { title, login: { tls: this.#pem(...(files as [string, string, string])) } };
-    return { title, login: { user: user ?? '', password: password ?? '' } };
-  }
-
-  #pem(ca: string, cert: string, key: string) {
-    const read = (name: string) => fs.readFileSync(this.path(name));
-    return { ca: read(ca), cert: read(cert), key: read(key) };
   }
 }

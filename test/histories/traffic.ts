@@ -6,17 +6,18 @@ import { EMPTY, ancestry, describe, type Credential, type Store, type Write } fr
 import type { Site } from './site.ts';
 
 const HEAD = '/app/head';
-const LOCK = '/app/lock';
+const LOCKS = '/app/locks/';
 /** No file of an encrypted destination may contain it. */
 export const WRITTEN = '/app/written/';
 const TIMEOUT_MS = 3_000;
-const PAUSE_MS = 250;
+const PAUSE_MS = 400;
 
 /** What the clients of one store remember. */
 interface Memory {
   turn: Promise<unknown>;
   lease?: bigint | undefined;
-  holdsLock: boolean;
+  /** The key of the last lock that it has acquired. */
+  lock?: string | undefined;
   watched: { readonly revision: number; readonly id: string | undefined };
 }
 
@@ -25,13 +26,16 @@ export class Traffic {
   readonly outcomes = new Map<Site, number | string>();
   readonly #writes = new Map<string, Write>([['', EMPTY]]);
   readonly #memories = new Map<Store, Memory>();
-  readonly #loops: Promise<void>[];
+  readonly #loops: Promise<void>[] = [];
   readonly #report: (violation: Violation) => void;
   #isRunning = true;
 
-  constructor(sites: readonly Site[], report: (violation: Violation) => void) {
+  constructor(report: (violation: Violation) => void) {
     this.#report = report;
-    this.#loops = sites.map((site) => this.#loop(site));
+  }
+
+  add(site: Site): void {
+    this.#loops.push(this.#loop(site));
   }
 
   async stop(): Promise<void> {
@@ -58,8 +62,10 @@ export class Traffic {
       await sleep(PAUSE_MS);
       if (!site.hasClients) continue;
       const { store } = site;
+      // A new connection has the current certificate, which a rotation waits for.
+      if (round % 30 === 0) client = void client?.close();
       try {
-        const intruder = intrudersOf(store)[round % 8];
+        const intruder = intrudersOf(store)[store.latest === EMPTY ? 0 : round % 8];
         if (intruder !== undefined) await checkRejected(site, intruder);
         const connected = (client ??= new Client({ ...site.root, timeoutMs: TIMEOUT_MS }));
         // A site that does not serve must not hold up the clients of the others.
@@ -77,7 +83,7 @@ export class Traffic {
 
   #inTurn(store: Store, work: (memory: Memory) => Promise<void>): Promise<void> {
     const watched = { revision: 0, id: undefined };
-    const memory = this.#memories.get(store) ?? { turn: sleep(0), holdsLock: false, watched };
+    const memory = this.#memories.get(store) ?? { turn: sleep(0), watched };
     this.#memories.set(store, memory);
     const done = memory.turn.then(() => work(memory));
     memory.turn = done.catch(() => {});
@@ -91,12 +97,10 @@ export class Traffic {
     const head = await client.get(HEAD);
     const write: Write = { id: `${this.#writes.size}`, parent: this.#writeOf(head?.text()) };
     this.#writes.set(write.id, write);
-    memory.holdsLock = false;
-    // The lock is free in every state that a restore can select by a write's revision.
     const { succeeded, header } = await client
       .txn()
       .if(compare.modRevision(HEAD, '=', head?.modRevision))
-      .thenDo(op.put(HEAD, write.id), op.put(WRITTEN + write.id, 'x'.repeat(200)), op.delete(LOCK))
+      .thenDo(op.put(HEAD, write.id), op.put(WRITTEN + write.id, 'x'.repeat(200)))
       .commit();
     if (!succeeded) return;
     must(site.mayAcknowledge, 'one primary', `${site.name} acknowledged a write as ${site.role}`);
@@ -105,17 +109,18 @@ export class Traffic {
     } finally {
       this.outcomes.set(site, startMs);
     }
-    memory.lease ??= (await client.leases.grant(600)).id;
-    const { lease } = memory;
-    memory.holdsLock = await client.put(LOCK, '', { lease }).then(Boolean, () => false);
-    if (!memory.holdsLock) memory.lease = undefined;
+    // One lease holds ever new locks, so any earlier state has the lease, but not the last lock.
+    const lease = (memory.lease ??= (await client.leases.grant(600)).id);
+    const lock = LOCKS + write.id;
+    if (await client.put(lock, '', { lease }).then(Boolean, () => false)) memory.lock = lock;
+    else Object.assign(memory, { lease: undefined, lock: undefined });
     await this.#resumeWatch(client, memory, write);
   }
 
   async #checkLock(client: Client, memory: Memory): Promise<void> {
-    if (!memory.holdsLock || (await client.get(LOCK)) !== undefined) return;
+    if (memory.lock === undefined || (await client.get(memory.lock)) !== undefined) return;
     const isRenewed = await client.leases.keepAliveOnce(memory.lease!).then(Boolean, () => false);
-    memory.holdsLock = false;
+    memory.lock = undefined;
     must(!isRenewed, 'locks', 'a lock is free for others, and its holder can renew its lease');
   }
 
@@ -156,10 +161,15 @@ export const intrudersOf = ({ revoked, requiresLogin }: Store): Credential[] => 
 ];
 
 export async function checkRejected(site: Site, { title, login }: Credential) {
-  const { endpoints, root } = site;
+  const { root } = site;
   // With mutual TLS, a password is sent over a connection that has some valid certificate.
   const tls = login.user && root.tls;
-  using client = new Client({ endpoints, ...(tls && { tls }), ...login, timeoutMs: 700 });
+  using client = new Client({
+    endpoints: root.endpoints,
+    ...(tls && { tls }),
+    ...login,
+    timeoutMs: 700,
+  });
   const isAdmitted = await client.get(HEAD).then(
     () => true,
     () => false,

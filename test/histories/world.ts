@@ -1,46 +1,38 @@
 // The sites of one history, and what the operator knows about them.
 import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
-import { createServer } from 'node:net';
-import { randomInt } from 'node:crypto';
-import { serverBinary } from '../support/paths.ts';
-import { SITES, type Setup, type SiteName } from './history.ts';
+import type { Setup } from './history.ts';
 import { must, until, type Violation } from './invariants.ts';
 import { Store, describe, type Fork, type Write } from './model.ts';
-import { Site, type Settings } from './site.ts';
+import type { Site, Surroundings } from './site.ts';
 import { Traffic } from './traffic.ts';
 
-export const ENCRYPTION = { keyFile: '../key' };
-export const PERMISSIONS = [{ prefix: '/app/', access: 'readwrite' }];
-const PORTS_PER_SITE = 100;
-
-export class World {
+export class World<S extends Site = Site> implements Surroundings {
   readonly directory: string;
   readonly setup: Setup;
-  readonly sites: readonly Site[];
-  readonly traffic: Traffic;
+  /** The data of the first site, and of its successors. */
+  readonly store = new Store();
+  readonly sites: S[] = [];
+  readonly traffic = new Traffic((violation) => this.report(violation));
   /** A shell script that repeats what was done. */
   readonly transcript: string[] = [];
   /** The history goes on after these. */
   readonly violations: Violation[] = [];
   readonly #echo: (line: string) => void;
 
-  constructor(directory: string, setup: Setup, port: number, echo: (line: string) => void) {
+  constructor(directory: string, setup: Setup, echo: (line: string) => void) {
     this.directory = directory;
     this.setup = setup;
     this.#echo = echo;
-    const store = new Store();
-    this.sites = SITES.map((name, i) => {
-      const settings = settingsOf(setup, name, port + i * PORTS_PER_SITE);
-      const from = { name, binary: serverBinary, settings, store };
-      return new Site(directory, from, (line) => this.log(line));
-    });
-    this.traffic = new Traffic(this.sites, (violation) => this.report(violation));
   }
 
-  log(line: string): void {
+  readonly log = (line: string): void => {
     this.transcript.push(line);
     this.#echo(line);
+  };
+
+  add(site: S): void {
+    this.sites.push(site);
+    this.traffic.add(site);
   }
 
   report(violation: Violation): void {
@@ -55,12 +47,12 @@ export class World {
     execFileSync('sh', ['-c', command], { cwd: this.directory });
   }
 
-  primaryOf({ store }: Site): Site | undefined {
+  primaryOf({ store }: Pick<Site, 'store'>): S | undefined {
     return this.sites.find((one) => one.role === 'primary' && one.store === store);
   }
 
   /** The sites in use that have the same data. */
-  peersOf({ store }: Site): Site[] {
+  peersOf({ store }: Site): S[] {
     return this.sites.filter((one) => one.role !== 'unused' && one.store === store);
   }
 
@@ -82,35 +74,5 @@ export class World {
     const message = `${site.name} continues from ${describe(state)}, instead of ${to}`;
     must(isPromised(state), 'no loss', message);
     return fork;
-  }
-}
-
-function settingsOf(setup: Setup, site: SiteName, port: number): Settings {
-  const path = setup.sites === 'one destination' ? '../backups' : `../backups-${site}`;
-  return {
-    name: setup.sites === 'equal names' ? 'shop' : site,
-    members: site === 'east' ? setup.members : 1,
-    local: { clientPort: port, peerPort: port + 1 },
-    tls: { mode: setup.tls, caGeneration: 1, certificateGeneration: 1 },
-    clients: setup.declaresClient
-      ? { app: { credentialGeneration: 1, permissions: PERMISSIONS } }
-      : {},
-    backup: {
-      continuous: setup.archives,
-      destination: { kind: 'directory', path },
-      compression: setup.compresses ? 'zstd' : 'none',
-      encryption: setup.encrypts ? ENCRYPTION : undefined,
-    },
-  };
-}
-
-/** The last port of the range stays open, so that no other history takes the same one. */
-export async function reservePorts(): Promise<Disposable & { readonly first: number }> {
-  const count = SITES.length * PORTS_PER_SITE;
-  for (;;) {
-    const first = 3_000 + count * randomInt(20);
-    const server = createServer().listen(first + count - 1, '127.0.0.1');
-    const isFree = await once(server, 'listening').then(Boolean, () => false);
-    if (isFree) return { first, [Symbol.dispose]: () => void server.close() };
   }
 }

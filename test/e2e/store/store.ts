@@ -13,7 +13,7 @@ import { Bystander } from './bystander.ts';
 import { Members } from './members.ts';
 import { MountedSecret } from './mounted-secret.ts';
 
-const DEFAULTS: Config = {
+export const DEFAULTS: Config = {
   members: 3,
   commonLabels: TEAM,
   // All nodes share one machine, where starting pods can stall the leader for over a second.

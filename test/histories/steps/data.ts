@@ -7,9 +7,7 @@ import type { Site } from '../site.ts';
 import type { World } from '../world.ts';
 import { isArchived, isPrimary, pick, type Steps } from './step.ts';
 
-const SETTING = '/config/setting';
-
-export const yesTo = (site: Site): string => `--yes=${site.settings.name}`;
+export const SETTING = '/config/setting';
 
 export async function backUp(site: Site, world: World, verb = 'run'): Promise<void> {
   const has = site.store.latest;
@@ -25,7 +23,7 @@ async function restore(
   flags: readonly string[],
   isPromised: (state: Write) => boolean,
 ): Promise<void> {
-  const plan = await insist(world, site, 'restore', ...flags, yesTo(site));
+  const plan = await insist(world, site, 'restore', ...flags, site.restoreFlags.yes);
   must(/^\s+lost\s/m.test(plan), 'no loss', `the plan does not say what is lost:\n${plan}`);
   const fork = await world.goesBack(site, flags.join(' '), isPromised);
   site.undoesTo = fork?.from;
@@ -47,7 +45,7 @@ async function compact(site: Site): Promise<void> {
   await site.run('ctl', 'compaction', `${site.store.latest.acknowledged!.revision}`);
 }
 
-async function expectSetting(site: Site, expected: string | undefined): Promise<void> {
+export async function expectSetting(site: Site, expected: string | undefined): Promise<void> {
   using client = new Client(site.root);
   const found = (await client.get(SETTING))?.text();
   must(found === expected, 'no loss', `${SETTING} is ${found} instead of ${expected}`);
@@ -57,18 +55,6 @@ export const DATA: Steps = {
   'back up': {
     applies: isPrimary,
     run: (site, world, choice) => backUp(site, world, pick(['run', 'save'], choice)),
-  },
-  prune: {
-    needs: ['back up'],
-    applies: (site) => isPrimary(site) && site.backups.length > 0,
-    async run(site, world, choice) {
-      if (choice % 2 === 0) return void (await insist(world, site, 'backup', 'prune'));
-      await backUp(site, world);
-      await insist(world, site, 'backup', 'prune', '--keep=2', '--keep-days=0');
-      // The retention is the destination's from now on, so only the newest backup is certain.
-      site.backups = site.backups.slice(-1);
-      site.undoesTo = undefined;
-    },
   },
   compact: { applies: isPrimary, run: compact },
   defragment: {
@@ -81,7 +67,9 @@ export const DATA: Steps = {
     applies: (site) => isPrimary(site) && site.backups.length > 0,
     run(site, world, choice) {
       const backup = pick(site.backups, choice);
-      return restore(site, world, ['--in-place', backup.name], (state) => isStateOf(backup, state));
+      return restore(site, world, [...site.restoreFlags.whole, backup.name], (state) =>
+        isStateOf(backup, state),
+      );
     },
   },
   'restore a revision': {
@@ -89,7 +77,7 @@ export const DATA: Steps = {
     applies: isArchived,
     async run(site, world, choice) {
       const write = await archivedWrite(site, world, choice);
-      const flags = ['--in-place', `--revision=${write.acknowledged!.revision}`];
+      const flags = [...site.restoreFlags.whole, `--revision=${write.acknowledged!.revision}`];
       await restore(site, world, flags, (state) => state === write);
     },
   },
@@ -100,7 +88,7 @@ export const DATA: Steps = {
       const write = await archivedWrite(site, world, choice);
       const { atMs } = write.acknowledged!;
       const backup = { name: describe(write), has: write.parent!, lacksAfterMs: atMs };
-      const flags = ['--in-place', `--time=${new Date(atMs).toISOString()}`];
+      const flags = [...site.restoreFlags.whole, `--time=${new Date(atMs).toISOString()}`];
       await restore(site, world, flags, (state) => isStateOf(backup, state));
     },
   },
@@ -128,25 +116,14 @@ export const DATA: Steps = {
       await world.nextWrite(site);
       await site.run('ctl', 'put', SETTING, newer);
       if (site.settings.backup.continuous) await archived(site);
-      const flags = [time, '--prefix=/config/', '--on-conflict=exact', yesTo(site)];
+      const flags = [time, '--prefix=/config/', '--on-conflict=exact', site.restoreFlags.yes];
       await insist(world, site, 'restore', ...flags);
       await expectSetting(site, older);
       await world.nextWrite(site);
       await compact(site);
-      await insist(world, site, 'restore', '--undo', yesTo(site));
+      await insist(world, site, 'restore', '--undo', site.restoreFlags.yes);
       await expectSetting(site, newer);
       site.undoesTo = undefined;
-    },
-  },
-  'export and import': {
-    applies: isPrimary,
-    async run(site, world) {
-      const value = `exported-${Date.now()}`;
-      await site.run('ctl', 'put', SETTING, value);
-      await site.run('backup', 'export', '--prefix=/config/', `--output=${value}.ndjson`);
-      await site.run('ctl', 'del', SETTING);
-      await insist(world, site, 'backup', 'import', `${value}.ndjson`, yesTo(site));
-      await expectSetting(site, value);
     },
   },
 };

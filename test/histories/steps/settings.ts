@@ -1,10 +1,9 @@
 // Changes of cluster.yaml, of users and of the release.
 import { Client } from '../../../node/src/client/index.ts';
-import { serverBinary } from '../../support/paths.ts';
 import { filesAt } from '../checks.ts';
-import { applied, archived, deploy, start } from '../operator.ts';
-import type { Settings, Site } from '../site.ts';
-import { ENCRYPTION, PERMISSIONS, type World } from '../world.ts';
+import { deploy, start } from '../operator.ts';
+import { PERMISSIONS, type Settings, type Site } from '../site.ts';
+import type { World } from '../world.ts';
 import { backUp } from './data.ts';
 import { isInUse, isPrimary, pick, type Steps } from './step.ts';
 
@@ -15,8 +14,11 @@ const next = (site: Site, read: (settings: Settings) => number | undefined): num
   1 + Math.max(...site.earlierSettings.map((settings) => read(settings) ?? 0));
 
 async function declare(site: Site, world: World, clients: Settings['clients']): Promise<void> {
-  for (const peer of world.peersOf(site)) peer.write({ clients });
-  await applied(site);
+  await deploy(site, { clients });
+  for (const peer of world.peersOf(site).filter((one) => one !== site)) {
+    await peer.copySeed(site);
+    peer.write({ clients });
+  }
 }
 
 function rotate(site: Site, key: 'caGeneration' | 'certificateGeneration'): Promise<void> {
@@ -42,10 +44,9 @@ export const SETTINGS: Steps = {
       world.shell(NEW_KEY);
       const all = world.sites.filter(isInUse);
       const others = all.filter((one) => one !== site);
-      for (const one of [...others, site])
-        await deploy(one, { backup: { ...one.settings.backup, encryption: ENCRYPTION } });
+      for (const one of [...others, site]) await deploy(one, { encrypts: true });
       for (const one of all.filter(isPrimary)) await backUp(one, world);
-      for (const one of all) one.plainFiles ??= new Set(filesAt(world, one));
+      for (const one of all) one.plainFiles ??= new Set(filesAt(one));
     },
   },
   'leave out the backup key': {
@@ -53,7 +54,7 @@ export const SETTINGS: Steps = {
     applies: (site) => isPrimary(site) && site.plainFiles !== undefined,
     async run(site, world) {
       await backUp(site, world);
-      site.write({ backup: { ...site.settings.backup, encryption: undefined } });
+      site.write({ encrypts: false });
       await backUp(site, world);
     },
   },
@@ -95,9 +96,7 @@ export const SETTINGS: Steps = {
       const credential = site.store.users.shift()!;
       using root = new Client(site.root);
       const { user = '' } = credential.login;
-      world.log(
-        `(cd ${site.name} && binnacle ctl user ${choice % 2 ? 'passwd' : 'delete'} ${user})`,
-      );
+      world.log(`# ${choice % 2 ? 'change the password of' : 'delete'} ${user}`);
       // A restore of an earlier state of a lost site can have removed the user.
       if (!(await root.auth.users()).includes(user)) return;
       await (choice % 2 ? root.auth.changePassword(user, 'other') : root.auth.deleteUser(user));
@@ -116,15 +115,14 @@ export const SETTINGS: Steps = {
     },
   },
   upgrade: {
-    applies: (site) => isInUse(site) && site.binary !== serverBinary,
+    applies: (site) => isInUse(site) && site.runsLastRelease,
     async run(_, world) {
-      const old = world.sites.filter((one) => one.binary !== serverBinary);
-      for (const site of old.toSorted((a, b) => +isPrimary(a) - +isPrimary(b))) {
-        if (isInUse(site)) await site.run('stop');
-        world.log(`# ${site.name} gets this release`);
-        site.binary = serverBinary;
-        if (isInUse(site)) await start(world, site);
-        if (isPrimary(site) && site.settings.backup.continuous) await archived(site);
+      world.log('# from here on, with this release');
+      for (const site of world.sites.toSorted((a, b) => +isPrimary(a) - +isPrimary(b))) {
+        site.runsLastRelease = false;
+        if (!isInUse(site)) continue;
+        await site.reinstall();
+        await start(world, site);
       }
     },
   },

@@ -5,33 +5,33 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../invariants.ts';
 import { contains } from '../model.ts';
 import { archived, insist, start } from '../operator.ts';
-import type { Site } from '../site.ts';
 import type { World } from '../world.ts';
-import { backUp, yesTo } from './data.ts';
-import { isArchived, isInUse, isPrimary, pick, type Steps } from './step.ts';
+import { backUp } from '../steps/data.ts';
+import { hasThree, isArchived, isInUse, isPrimary, pick, type Steps } from '../steps/step.ts';
+import type { LocalSite } from './site.ts';
 
-const membersIn = (site: Site): string => `${site.name}/.binnacle/members`;
-const disksOf = (site: Site): string[] => readdirSync(site.path('members'));
-const hasThree = (site: Site): boolean => isPrimary(site) && site.settings.members === 3;
+const membersIn = (site: LocalSite): string => `${site.name}/.binnacle/members`;
+const disksOf = (site: LocalSite): string[] => readdirSync(site.path('members'));
 
 /** Lets the processes release their files and ports. */
-async function crash(site: Site): Promise<void> {
+async function crash(site: LocalSite): Promise<void> {
   site.kill();
   await sleep(300);
 }
 
-async function lose(site: Site, world: World, path: string): Promise<void> {
+async function lose(site: LocalSite, world: World<LocalSite>, path: string): Promise<void> {
   const saved = site.store.latest;
   await (site.settings.backup.continuous ? archived(site) : backUp(site, world, 'save'));
   await crash(site);
   world.shell(`rm -rf ${path}`);
   site.declared.clear();
+  for (const peer of world.peersOf(site)) if (peer !== site) await site.copySeed(peer);
   await start(world, site);
   await world.goesBack(site, 'its latest backup', (state) => contains(state, saved));
   Object.assign(site, { archivedSince: undefined, undoesTo: undefined, copied: undefined });
 }
 
-export const ACCIDENTS: Steps = {
+export const ACCIDENTS: Steps<LocalSite> = {
   'kill a process': {
     applies: isInUse,
     async run(site, world, choice) {
@@ -58,7 +58,13 @@ export const ACCIDENTS: Steps = {
     applies: (site) => isPrimary(site) && site.backups.length > 0,
     async run(site, world, choice) {
       const { name, has } = site.backups.at(-1)!;
-      await site.interrupt(600 + 200 * choice, 'restore', '--in-place', name, yesTo(site));
+      await site.interrupt(
+        600 + 200 * choice,
+        'restore',
+        '--in-place',
+        name,
+        site.restoreFlags.yes,
+      );
       await sleep(2_000);
       await world.nextWrite(site);
       // The plan was confirmed, so the restore may have happened.
@@ -157,14 +163,26 @@ export const ACCIDENTS: Steps = {
   },
   'lose the destination for a while': {
     applies: isArchived,
-    async run(site, world) {
+    async run(site, world, choice) {
       const { destination } = site;
-      world.shell(`mv ${destination} away && touch ${destination}`);
+      // Permissions do not stop root.
+      const [protect, allow] =
+        process.getuid?.() === 0 ? ['chattr +i', 'chattr -i'] : ['chmod -w', 'chmod +w'];
+      const [harm, repair] = pick(
+        [
+          [
+            `mv ${destination} away && touch ${destination}`,
+            `rm ${destination} && mv away ${destination}`,
+          ],
+          [`${protect} ${destination}`, `${allow} ${destination}`],
+        ] as const,
+        choice,
+      );
+      world.shell(harm);
       await until('status', `doctor to notice that ${site.name} is not archived`, async () => {
         const { isOk, output } = await site.ask(['doctor']);
         return isOk ? output : undefined;
-      });
-      world.shell(`rm -r ${destination} && mv away ${destination}`);
+      }).finally(() => world.shell(repair));
     },
   },
 };
