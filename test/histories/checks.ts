@@ -8,7 +8,7 @@ import type { Site } from './site.ts';
 import { WRITTEN, checkRejected, intrudersOf } from './traffic.ts';
 import type { World } from './world.ts';
 
-/** Most findings after a step go away by themselves. */
+/** Most findings after a step clear automatically. */
 const PATIENCE_MS = 15_000;
 const ZSTD_MAGIC = Buffer.of(0x28, 0xb5, 0x2f, 0xfd);
 

@@ -103,7 +103,7 @@ export abstract class Site implements AsyncDisposable {
   abstract copySeed(from: this): Promise<void>;
   /** Resolves when it is ready, or needs its operator. */
   abstract start(): Promise<Result>;
-  /** Changes to the release that `runsLastRelease` says. */
+  /** After this, `start` runs the release that `runsLastRelease` selects. */
   abstract reinstall(): Promise<void>;
   /** Returns the status unless that says that the settings are applied. */
   abstract unapplied(): Promise<string | undefined>;

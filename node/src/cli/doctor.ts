@@ -77,7 +77,7 @@ export async function findingsOf(flags: Flags, seen: Observation, added: readonl
   const declared = await declaredFindings(flags, seen, reconciler?.conditions ?? []);
   const reported = [...promotionNotes(seen), ...declared, ...(reconciler?.findings ?? [])];
   const ready = reported.filter(({ severity }) => severity === 'note');
-  // A pod that waits for its operator has closed its client port, which is no second problem.
+  // A pod that waits for its operator has no open client port, so it is not also unreachable.
   const isExplained = waiting?.effect === 'waiting' && !seen.endpoints.some(responds);
   const findings = [
     ...(waiting === undefined ? [] : [waiting]),

@@ -81,7 +81,9 @@ async function dropOutdated(
     notices.warn(`the data of ${member.name} predates a restore, and is kept in ${kept}`);
     member.phase = 'leaving';
   }
-  if (current.length * 2 > state.members.length) writeState(paths, state);
+  // The disks with the right ID can be older copies too.
+  const hasQuorum = current.length * 2 > state.members.length;
+  if (hasQuorum && !(await isOlderThan(tool(), current, record))) writeState(paths, state);
   else await continueFrom(current, record, notices);
   return true;
 }
