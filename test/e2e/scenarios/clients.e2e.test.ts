@@ -27,7 +27,7 @@ async function addShop(db: Store, namespace?: Namespace): Promise<MountedSecret>
 // A client in another namespace needs a Role there.
 scenario(
   'declare, revoke and remove clients',
-  { always: ['helm'], needsAdministrator: true },
+  { all: ['helm'], needsAdministrator: true },
   async (db) => {
     const shopNamespace = db.use(await Namespace.create('shop'));
     const shop = declared('shop', { namespace: shopNamespace.namespace });

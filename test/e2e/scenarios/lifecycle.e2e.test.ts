@@ -12,9 +12,10 @@ async function operate(db: Store): Promise<void> {
   await db.assertNoDiff();
 }
 
+// By default, Helm performs the same operations in the next scenario, which runs at the same time.
 scenario(
   'deploy, scale, rotate and restore',
-  { always: ['helm', 'pulumi'], all: ['helm4', 'argo'] },
+  { always: ['pulumi'], all: ['helm', 'helm4', 'argo'] },
   async (db) => {
     await db.install({ backup: { enabled: true } });
     await operate(db);

@@ -52,7 +52,7 @@ async function assertBackupSkipped({ namespace }: Store, reason: RegExp): Promis
   await namespace.run('delete', 'job/skipped');
 }
 
-scenario('move to a standby', { always: ['helm'] }, (east) =>
+scenario('move to a standby', { all: ['helm'] }, (east) =>
   withStandby(east, async (west) => {
     await using client = await new TwoSiteClient(east, west).start();
     await move(client, [east, west], 'step down first');
