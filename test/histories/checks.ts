@@ -2,10 +2,10 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Violation, must, until } from './invariants.ts';
-import { describe } from './model.ts';
+import { describe, isStateOf } from './model.ts';
 import { applied, archived, followAdvice } from './operator.ts';
 import type { Site } from './site.ts';
-import { WRITTEN, checkRejected, intrudersOf } from './traffic.ts';
+import { HEAD, WRITTEN, checkRejected, intrudersOf } from './traffic.ts';
 import type { World } from './world.ts';
 
 /** Most findings after a step clear automatically. */
@@ -28,6 +28,7 @@ const CHECKS = {
     await applied(site);
     if (site.settings.backup.continuous) await archived(site, sinceMs);
     await becomesHealthy(world, site);
+    if (site.settings.backup.continuous) site.archivedSince ??= await world.nextWrite(site);
     await world.traffic.verify(site);
     try {
       await Promise.all(intrudersOf(site.store).map((one) => checkRejected(site, one)));
@@ -40,13 +41,20 @@ const CHECKS = {
 
   standby: catchesUp,
 
-  async 'stepped down'(_: World, site: Site) {
-    const { isOk, output } = await site.ask(['doctor']);
-    must(!isOk, 'status', `doctor is content with ${site.name}, which serves nobody:\n${output}`);
-  },
+  'stepped down': (_: World, site: Site) => checkUnhealthy(site),
 };
 
+/** Call while it serves nobody. */
+export async function checkUnhealthy(site: Site): Promise<void> {
+  const { isOk, output } = await site.ask(['doctor']);
+  must(!isOk, 'status', `doctor is content with ${site.name}, which serves nobody:\n${output}`);
+}
+
+const logWait = (world: World, site: Site): void =>
+  world.log(`until ${site.commandLine(['doctor'])} >/dev/null; do sleep 2; done`);
+
 async function becomesHealthy(world: World, site: Site): Promise<void> {
+  logWait(world, site);
   let adviceMs = Date.now() + PATIENCE_MS;
   await until('status', `doctor to be content with ${site.name}`, async () => {
     const { isOk, output } = await site.ask(['doctor']);
@@ -59,6 +67,7 @@ async function becomesHealthy(world: World, site: Site): Promise<void> {
 
 /** Resolves when doctor is content, and shows what the primary has acknowledged so far. */
 export async function catchesUp(world: World, site: Site): Promise<void> {
+  logWait(world, site);
   const wanted = site.store.latest.acknowledged?.revision ?? 0;
   let adviceMs = Date.now() + PATIENCE_MS;
   await until('status', `${site.name} to have revision ${wanted}`, async () => {
@@ -98,11 +107,17 @@ function contentsOf(file: string): Buffer {
   }
 }
 
-export async function checkBackups(site: Site): Promise<void> {
+export async function checkBackups(world: World, site: Site): Promise<void> {
   if (site.backups.length === 0 && !site.settings.backup.continuous) return;
   const list = await site.run('backup', 'list');
   for (const { name } of site.backups)
     must(list.includes(name), 'backups', `backup ${name} of ${site.name} is gone:\n${list}`);
   const { isOk, output } = await site.attempt('backup', 'verify', '--all');
   must(isOk, 'backups', `the backups of ${site.name} fail their verification:\n${output}`);
+  if (site.readBackup === undefined) return;
+  for (const backup of site.backups) {
+    const state = world.traffic.writeOf(await site.readBackup(backup.name, HEAD));
+    const message = `backup ${backup.name} has ${describe(state)}, not ${describe(backup.has)}`;
+    must(isStateOf(backup, state), 'backups', message);
+  }
 }

@@ -6,7 +6,7 @@ import type { Steps } from './steps/step.ts';
 export interface Driver<S extends Site = Site> {
   readonly steps: Steps<S>;
   /** Replaces what it does not support. */
-  adapt(setup: Setup): Setup;
+  readonly adapt: (setup: Setup) => Setup;
   /** Starts none of them. */
   createSites(surroundings: Surroundings, stack: AsyncDisposableStack): Promise<S[]>;
 }

@@ -1,58 +1,69 @@
 // Draws a history from a seed.
 import * as fc from 'fast-check';
 import type { Driver } from './driver.ts';
-import { SITES, type History, type Setup } from './history.ts';
+import { SITES, type History, type Setup, type Step } from './history.ts';
+import { PREPARATIONS, type Steps } from './steps/step.ts';
+
+/** The last release has faults that would end a history before its upgrade. */
+const BEFORE_UPGRADE = ['back up', 'compact', 'declare a client', 'scale', 'set up a standby'];
 
 /** True in `percent` of the cases. */
 const chance = (percent: number) => fc.noBias(fc.nat(99)).map((n) => n < percent);
 
 const setups: fc.Arbitrary<Setup> = fc.record({
-  members: chance(25).map((isLarge) => (isLarge ? 3 : 1)),
+  members: chance(10).map((isLarge) => (isLarge ? 3 : 1)),
   tls: fc.constantFrom('plain', 'mutual'),
   sites: fc.constantFrom('own destinations', 'one destination', 'equal names'),
-  archives: chance(80),
-  declaresClient: chance(60),
+  archives: chance(40),
+  declaresClient: chance(40),
   encrypts: chance(40),
   compresses: chance(30),
-  startsWithLastRelease: chance(10),
+  startsWithLastRelease: chance(5),
 });
 
-/** The last release has faults that would end a history before its upgrade. */
-const BEFORE_UPGRADE = ['back up', 'compact', 'declare a client', 'scale', 'set up a standby'];
+/** Is not shrunk, because each attempt takes a minute. */
+export const stepOf = (step: fc.Arbitrary<string>): fc.Arbitrary<Step> =>
+  fc.noShrink(fc.record({ step, site: fc.constantFrom(...SITES), choice: fc.nat(11) }));
 
-/** Shrinks only by leaving out steps, because each attempt takes a minute. */
-export const stepsAmong = (names: readonly string[], minLength = 0) =>
-  fc.array(
-    fc.noShrink(
-      fc.record({
-        step: fc.constantFrom(...names),
-        site: fc.constantFrom(...SITES),
-        choice: fc.nat(11),
-      }),
-    ),
-    { minLength, maxLength: 400 },
-  );
+const stepsOf = (step: fc.Arbitrary<string>, length: number) =>
+  fc.array(stepOf(step), { minLength: length, maxLength: length });
 
-/** Each history uses a few kinds of steps, so that they meet often, and those that they need. */
-function stepsOf({ steps }: Pick<Driver, 'steps'>) {
-  const weighted = Object.entries(steps).map(([name, { isRisky }]) => ({
-    arbitrary: fc.constant(name),
-    weight: isRisky ? 4 : 1,
-  }));
-  return fc.uniqueArray(fc.oneof(...weighted), { minLength: 8, maxLength: 8 }).chain((names) => {
-    const needed = names.flatMap((name) => steps[name]?.needs ?? []);
-    return stepsAmong([...names, ...names, ...new Set(needed)], 400);
+/** Prefers risky kinds, and those that need the same preparation as the featured one. */
+function kindsBeside(featured: string, steps: Steps<never>): fc.Arbitrary<string> {
+  const weighted = Object.entries(steps).map(([name, { isRisky, needs = [] }]) => {
+    const isRelated = needs.some((need) => steps[featured]?.needs?.includes(need));
+    return { arbitrary: fc.constant(name), weight: (isRisky ? 3 : 1) * (isRelated ? 2 : 1) };
   });
+  return fc.oneof(...weighted);
 }
 
+/**
+ * Draws `count` steps, and puts their preparations before them. Consecutive seeds feature one kind
+ * of step after the other, so a few dozen cover all of them.
+ */
 export async function historyOf(
-  driver: Omit<Driver, 'createSites'>,
+  { steps, adapt }: Pick<Driver<never>, 'steps' | 'adapt'>,
   seed: number,
+  count: number,
 ): Promise<History> {
-  const parts = fc.tuple(setups, stepsAmong(BEFORE_UPGRADE, 4), stepsOf(driver));
-  const [drawn] = await fc.sample(fc.noBias(parts), { seed, numRuns: 1 });
-  const [setup, early, steps] = drawn!;
+  const names = Object.keys(steps);
+  const kind = names[seed % names.length]!;
+  const parts = fc.record({
+    drawn: setups,
+    early: stepsOf(fc.constantFrom(...BEFORE_UPGRADE), 2),
+    preparations: fc.tuple(...PREPARATIONS.map((name) => stepOf(fc.constant(name)))),
+    featured: stepOf(fc.constant(kind)),
+    position: fc.nat(count - 1),
+    others: stepsOf(kindsBeside(kind, steps), count - 1),
+  });
+  const [sample] = await fc.sample(fc.noBias(parts), { seed, numRuns: 1 });
+  const { drawn, early, preparations, featured, position, others } = sample!;
+
+  const main = others.toSpliced(position, 0, featured);
+  const needs = new Set<string>(main.flatMap(({ step }) => steps[step]?.needs ?? []));
+  const later = [...preparations.filter(({ step }) => needs.has(step)), ...main];
+  const required = later.map(({ step }) => steps[step]?.setup);
+  const setup = adapt(Object.assign(drawn, ...required) as Setup);
   const upgrade = { step: 'upgrade', site: 'east', choice: 0 } as const;
-  const first = setup.startsWithLastRelease ? [...early.slice(0, 4), upgrade] : [];
-  return { setup: driver.adapt(setup), steps: [...first, ...steps] };
+  return { setup, steps: setup.startsWithLastRelease ? [...early, upgrade, ...later] : later };
 }

@@ -1,8 +1,9 @@
 // A history is plain data: how the sites are set up, and the steps. A step that does not apply to
-// its site at that time is skipped, so any part of a history is a history too.
+// its site at that time goes to another one or is skipped, so any part of a history is a history too.
 
 export const SITES = ['east', 'west', 'north'] as const;
-export type SiteName = (typeof SITES)[number];
+/** The copy exists only during a step. */
+export type SiteName = (typeof SITES)[number] | 'copy';
 
 export interface Setup {
   readonly members: 1 | 3;

@@ -20,15 +20,10 @@ export interface Outcome {
   readonly directory: string;
 }
 
-export interface PlayOptions {
-  readonly maxSteps: number;
-  readonly echo: (line: string) => void;
-}
-
 export async function play<S extends Site>(
   driver: Driver<S>,
   { setup, steps }: History,
-  { maxSteps, echo }: PlayOptions,
+  echo: (line: string) => void,
 ): Promise<Outcome> {
   const directory = realpathSync(scratchDirectory('history'));
   const world = new World<S>(directory, setup, echo);
@@ -40,17 +35,17 @@ export async function play<S extends Site>(
     for (const site of await driver.createSites(world, stack)) world.add(stack.use(site));
     await begin(world);
     for (const step of steps) {
-      const site = world.sites.find(({ name }) => name === step.site)!;
       const kind = driver.steps[step.step];
       if (kind === undefined) throw new Error(`there is no step "${step.step}"`);
-      if (!kind.applies(site, world)) continue;
-      played.push(step);
-      world.log(`\n# ${played.length}. ${step.site}: ${step.step}`);
+      const possible = world.sites.filter((one) => kind.applies(one, world));
+      const site = possible.find(({ name }) => name === step.site) ?? possible[0];
+      if (site === undefined) continue;
+      played.push({ ...step, site: site.name });
+      world.log(`\n# ${played.length}. ${site.name}: ${step.step}`);
       await kind.run(site, world, step.choice);
       await checkWorld(world);
-      if (played.length === maxSteps) break;
     }
-    for (const site of world.sites) if (site.role === 'primary') await checkBackups(site);
+    for (const site of world.sites) if (site.role === 'primary') await checkBackups(world, site);
   } catch (error) {
     // Such as a request of the operator that a serving cluster does not answer.
     const other = () => new Violation('advice', `${(error as Error).stack}`);

@@ -5,7 +5,7 @@
  *   FILE...        play these histories instead of seeds
  *   --seed N       start at this seed, and run only it unless --seeds is given
  *   --seeds COUNT  the number of seeds
- *   --steps COUNT  the length of each seed's history
+ *   --steps COUNT  the number of steps in each seed's history, without their preparations
  *   --without STEP leave out this step, to search past a known fault. May be repeated
  *   --shrink       leave out every step that a failure does not need
  *   --verbose      print the commands as they run
@@ -14,7 +14,7 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import * as fc from 'fast-check';
 import { Report } from '../support/report.ts';
-import { historyOf, stepsAmong } from './generator.ts';
+import { historyOf, stepOf } from './generator.ts';
 import type { History } from './history.ts';
 import { LOCAL } from './local/driver.ts';
 import { explain, play, summaryOf, type Outcome } from './play.ts';
@@ -33,10 +33,10 @@ const { values, positionals: files } = parseArgs({
     without: { ...text, multiple: true },
   },
 });
-const numbers = [values.seed ?? 1, values.seeds ?? 1, values.steps ?? 6].map(Number);
+const numbers = [values.seed ?? 1, values.seeds ?? 1, values.steps ?? 4].map(Number);
 if (!numbers.every((number) => Number.isInteger(number) && number > 0))
   throw new Error('--seed, --seeds and --steps must be positive integers');
-const [first, length, maxSteps] = numbers as [number, number, number];
+const [first, length, count] = numbers as [number, number, number];
 const isDefault = values.seed === undefined && values.seeds === undefined;
 const seeds = isDefault ? DEFAULT_SEEDS : Array.from({ length }, (_, at) => first + at);
 const drawn = Object.fromEntries(
@@ -49,29 +49,31 @@ async function shrink(failed: Outcome): Promise<Outcome> {
   const { setup, steps } = failed.played;
   const { invariant } = failed.violations[0]!;
   let smallest = failed;
-  const holds = fc.property(stepsAmong(Object.keys(LOCAL.steps)), async (fewer) => {
-    if (fewer.length === steps.length) return false;
-    const outcome = await play(LOCAL, { setup, steps: fewer }, { maxSteps: Infinity, echo });
-    const isSame = outcome.violations.some((one) => one.invariant === invariant);
-    if (isSame) smallest = outcome;
-    return !isSame;
-  });
+  const holds = fc.property(
+    fc.array(stepOf(fc.constantFrom(...Object.keys(LOCAL.steps))), { maxLength: steps.length }),
+    async (fewer) => {
+      if (fewer.length === steps.length) return false;
+      const outcome = await play(LOCAL, { setup, steps: fewer }, echo);
+      const isSame = outcome.violations.some((one) => one.invariant === invariant);
+      if (isSame) smallest = outcome;
+      return !isSame;
+    },
+  );
   await fc.assert(holds, { examples: [[[...steps]]], numRuns: 1 }).catch(() => {});
   return smallest;
 }
 
 const report = new Report();
 
-async function test(title: string, history: History, limit: number): Promise<void> {
+async function test(title: string, history: History): Promise<void> {
   const startMs = Date.now();
-  const outcome = await play(LOCAL, history, { maxSteps: limit, echo });
+  const outcome = await play(LOCAL, history, echo);
   const name = `${title} (${Math.round((Date.now() - startMs) / 1000)} s): ${summaryOf(outcome)}`;
   if (outcome.violations.length === 0) return report.pass(name);
   report.fail(name, explain(values.shrink ? await shrink(outcome) : outcome));
 }
 
-for (const file of files)
-  await test(file, JSON.parse(readFileSync(file, 'utf8')) as History, Infinity);
+for (const file of files) await test(file, JSON.parse(readFileSync(file, 'utf8')) as History);
 for (const seed of files.length > 0 ? [] : seeds)
-  await test(`seed ${seed}`, await historyOf({ ...LOCAL, steps: drawn }, seed), maxSteps);
+  await test(`seed ${seed}`, await historyOf({ ...LOCAL, steps: drawn }, seed, count));
 process.exit(report.finish());

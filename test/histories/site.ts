@@ -21,12 +21,14 @@ export interface Settings {
   /** With the keys in the file `key`. */
   readonly encrypts: boolean;
   readonly bootstrap?: { readonly from: object } | undefined;
-  readonly standby?: {
-    readonly from?: Source | undefined;
-    readonly promote?: string | undefined;
-    readonly stepDownFor?: string;
-    readonly discardSuccessor?: string;
-  };
+  readonly standby?:
+    | {
+        readonly from?: Source | undefined;
+        readonly promote?: string | undefined;
+        readonly stepDownFor?: string;
+        readonly discardSuccessor?: string;
+      }
+    | undefined;
 }
 
 export interface Result {
@@ -64,6 +66,8 @@ export abstract class Site implements AsyncDisposable {
   backups: Backup[] = [];
   /** The writes since then can be selected by revision or time. */
   archivedSince: Write | undefined;
+  /** The primary that it has replaced, and a write in the archive of that one. */
+  predecessor: { readonly site: Site; readonly write: Write } | undefined;
   /** What the last restore has replaced. */
   undoesTo: Write | undefined;
   /** Runs the last backup or restore again, with the same flags. */
@@ -107,11 +111,14 @@ export abstract class Site implements AsyncDisposable {
   abstract reinstall(): Promise<void>;
   /** Returns the status unless that says that the settings are applied. */
   abstract unapplied(): Promise<string | undefined>;
+  abstract commandLine(args: readonly string[]): string;
   /** For commands that change nothing, which the transcript leaves out. */
   abstract ask(args: readonly string[]): Promise<Result>;
   abstract [Symbol.asyncDispose](): Promise<void>;
   protected abstract deploy(): void;
-  protected abstract commandLine(args: readonly string[]): string;
+
+  /** The value of a key in a backup. Absent if the driver's commands cannot read that. */
+  readBackup?(name: string, key: string): Promise<string>;
 
   /** Replaces top-level keys, and does not wait for the result. */
   write(changes: Partial<Settings>): void {

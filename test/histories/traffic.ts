@@ -5,7 +5,7 @@ import { Violation, must } from './invariants.ts';
 import { EMPTY, ancestry, describe, type Credential, type Store, type Write } from './model.ts';
 import type { Site } from './site.ts';
 
-const HEAD = '/app/head';
+export const HEAD = '/app/head';
 const LOCKS = '/app/locks/';
 /** No file of an encrypted destination may contain it. */
 export const WRITTEN = '/app/written/';
@@ -47,7 +47,7 @@ export class Traffic {
   verify(site: Site): Promise<void> {
     return this.#inTurn(site.store, async () => {
       using client = new Client(site.root);
-      const state = this.#writeOf((await client.get(HEAD))?.text());
+      const state = this.writeOf((await client.get(HEAD))?.text());
       const kvs = await Array.fromAsync(client.getAll(WRITTEN, { prefix: true, keysOnly: true }));
       const found = new Set(kvs.map((kv) => kv.keyText().slice(WRITTEN.length))).add('');
       const wrong = [...found.symmetricDifference(new Set(ancestry(state).map(({ id }) => id)))];
@@ -95,7 +95,7 @@ export class Traffic {
     await this.#checkLock(client, memory);
     const startMs = Date.now();
     const head = await client.get(HEAD);
-    const write: Write = { id: `${this.#writes.size}`, parent: this.#writeOf(head?.text()) };
+    const write: Write = { id: `${this.#writes.size}`, parent: this.writeOf(head?.text()) };
     this.#writes.set(write.id, write);
     const { succeeded, header } = await client
       .txn()
@@ -135,7 +135,7 @@ export class Traffic {
     try {
       for await (const { events } of watch) {
         for (const { kv } of events) {
-          const write = this.#writeOf(kv.text());
+          const write = this.writeOf(kv.text());
           if (write.parent?.id !== seen) skipAhead();
           must(write.parent?.id === seen, 'watches', `a watch went from ${seen} to ${write.id}`);
           seen = write.id;
@@ -148,7 +148,7 @@ export class Traffic {
     }
   }
 
-  #writeOf(id = ''): Write {
+  writeOf(id = ''): Write {
     const write = this.#writes.get(id);
     must(write, 'no loss', `nobody has written ${id}`);
     return write;

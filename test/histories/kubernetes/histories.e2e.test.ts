@@ -18,10 +18,11 @@ import { KubernetesSite } from './site.ts';
 import { CLUSTER_STEPS } from './steps.ts';
 
 const SELECTED = (process.env['HISTORIES'] ?? '1,2,3').split(',');
-const MAX_STEPS = 4;
+const STEPS = 3;
 
 const KUBERNETES: Driver<KubernetesSite> = {
-  steps: { ...DATA, ...SETTINGS, ...ROLES, ...CLUSTER_STEPS },
+  // In this order, the first seeds feature the steps that only this driver has.
+  steps: { ...CLUSTER_STEPS, ...DATA, ...SETTINGS, ...ROLES },
   // Without mutual TLS, a running cluster takes two minutes to enable authentication.
   adapt: (setup) => ({ ...setup, tls: 'mutual', sites: 'one destination' }),
   async createSites(surroundings, stack) {
@@ -39,10 +40,9 @@ for (const name of isFullRun ? SELECTED : [])
     const echo = (line: string) => /^\n?#/.test(line) && print(`  ${name}: ${line.trim()}`);
     const isSeed = /^\d+$/.test(name);
     const history = isSeed
-      ? await historyOf(KUBERNETES, Number(name))
+      ? await historyOf(KUBERNETES, Number(name), STEPS)
       : (JSON.parse(readFileSync(name, 'utf8')) as History);
-    const maxSteps = isSeed ? MAX_STEPS : Infinity;
-    const outcome = await play(KUBERNETES, history, { maxSteps, echo });
+    const outcome = await play(KUBERNETES, history, echo);
     assert.ok(outcome.violations.length === 0, outcome.violations[0] && explain(outcome));
     print(`  ok   history ${name}: ${summaryOf(outcome)}`);
   });

@@ -101,7 +101,7 @@ export class KubernetesSite extends Site {
     return this.namespace.run(...args);
   }
 
-  protected commandLine(args: readonly string[]): string {
+  commandLine(args: readonly string[]): string {
     return `kubectl binnacle -n ${this.namespace.namespace} ${forPlugin(args).join(' ')}`;
   }
 

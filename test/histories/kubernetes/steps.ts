@@ -31,6 +31,7 @@ async function deleteOne(site: KubernetesSite, kind: string, choice: number): Pr
 export const CLUSTER_STEPS: Steps<KubernetesSite> = {
   'roll the release back': {
     isRisky: true,
+    needs: ['declare a client'],
     applies: (site) => isInUse(site) && site.revisions.slice(0, -1).some(Boolean),
     async run(site, _, choice) {
       // That setting starts a drill whenever it is applied.
@@ -77,7 +78,7 @@ export const CLUSTER_STEPS: Steps<KubernetesSite> = {
   },
   'delete a claim': {
     isRisky: true,
-    needs: ['scale'],
+    setup: { members: 3 },
     applies: hasThree,
     run: (site, _, choice) => loseVolumes(site, [memberOf(site, choice)]),
   },

@@ -2,6 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { checkUnhealthy } from '../checks.ts';
 import { until } from '../invariants.ts';
 import { contains } from '../model.ts';
 import { archived, insist, start } from '../operator.ts';
@@ -17,16 +18,26 @@ const disksOf = (site: LocalSite): string[] => readdirSync(site.path('members'))
 async function crash(site: LocalSite): Promise<void> {
   site.kill();
   await sleep(300);
+  await checkUnhealthy(site);
 }
 
-async function lose(site: LocalSite, world: World<LocalSite>, path: string): Promise<void> {
+async function lose(
+  site: LocalSite,
+  world: World<LocalSite>,
+  path: string,
+  choice: number,
+): Promise<void> {
   const saved = site.store.latest;
   await (site.settings.backup.continuous ? archived(site) : backUp(site, world, 'save'));
   await crash(site);
   world.shell(`rm -rf ${path}`);
   site.declared.clear();
   for (const peer of world.peersOf(site)) if (peer !== site) await site.copySeed(peer);
-  await start(world, site);
+  // With this setting, the recovery must need no operator.
+  if (choice % 2 === 1 && site.settings.standby === undefined) {
+    site.write({ bootstrap: { from: { destination: { kind: 'backup' } } } });
+    await site.run('up', '--detach');
+  } else await start(world, site);
   await world.goesBack(site, 'its latest backup', (state) => contains(state, saved));
   Object.assign(site, { archivedSince: undefined, undoesTo: undefined, copied: undefined });
 }
@@ -46,6 +57,14 @@ export const ACCIDENTS: Steps<LocalSite> = {
     async run(site, world) {
       await crash(site);
       await start(world, site);
+    },
+  },
+  'freeze a majority': {
+    applies: isPrimary,
+    async run(site) {
+      const frozen = ['m1', 'm2'].slice(0, site.settings.members);
+      site.kill(frozen, 'STOP');
+      await checkUnhealthy(site).finally(() => site.kill(frozen, 'CONT'));
     },
   },
   'interrupt a backup': {
@@ -73,7 +92,7 @@ export const ACCIDENTS: Steps<LocalSite> = {
     },
   },
   'lose one disk': {
-    needs: ['scale'],
+    setup: { members: 3 },
     applies: hasThree,
     async run(site, world, choice) {
       await crash(site);
@@ -83,7 +102,7 @@ export const ACCIDENTS: Steps<LocalSite> = {
   },
   'lose the quorum': {
     isRisky: true,
-    needs: ['scale'],
+    setup: { members: 3 },
     applies: hasThree,
     async run(site, world, choice) {
       const replicated = site.store.latest;
@@ -104,13 +123,13 @@ export const ACCIDENTS: Steps<LocalSite> = {
   'lose all disks': {
     isRisky: true,
     applies: isPrimary,
-    run: (site, world) => lose(site, world, membersIn(site)),
+    run: (site, world, choice) => lose(site, world, membersIn(site), choice),
   },
   'lose the site': {
     isRisky: true,
     applies: isInUse,
-    async run(site, world) {
-      if (isPrimary(site)) return lose(site, world, `${site.name}/.binnacle`);
+    async run(site, world, choice) {
+      if (isPrimary(site)) return lose(site, world, `${site.name}/.binnacle`, choice);
       await crash(site);
       world.shell(`find ${site.name}/.binnacle -mindepth 1 -not -name clients.seed -delete`);
       site.role = 'standby';
@@ -143,7 +162,8 @@ export const ACCIDENTS: Steps<LocalSite> = {
   },
   'put back some copied disks': {
     isRisky: true,
-    needs: ['copy the disks', 'scale'],
+    needs: ['copy the disks'],
+    setup: { members: 3 },
     applies: (site) => hasThree(site) && site.copied !== undefined,
     async run(site, world, choice) {
       const current = site.store.latest;
@@ -162,6 +182,7 @@ export const ACCIDENTS: Steps<LocalSite> = {
     },
   },
   'lose the destination for a while': {
+    setup: { archives: true },
     applies: isArchived,
     async run(site, world, choice) {
       const { destination } = site;

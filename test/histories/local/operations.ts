@@ -3,9 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { catchesUp } from '../checks.ts';
 import { contains } from '../model.ts';
 import { archived, deploy, insist, start } from '../operator.ts';
-import { SETTING, backUp, expectSetting } from '../steps/data.ts';
+import { SETTING, backUp, expectSetting, restore } from '../steps/data.ts';
 import { REACTION_MS, SET_UP, exchangeRoles, follow, isStandby, shows } from '../steps/roles.ts';
-import { isPrimary, type Steps } from '../steps/step.ts';
+import { isArchived, isPrimary, type Steps } from '../steps/step.ts';
+import { HEAD } from '../traffic.ts';
 import type { LocalSite } from './site.ts';
 
 export const OPERATIONS: Steps<LocalSite> = {
@@ -18,7 +19,7 @@ export const OPERATIONS: Steps<LocalSite> = {
       await insist(world, site, 'backup', 'prune', '--keep=2', '--keep-days=0');
       // The retention is the destination's from now on, so only the newest backup is certain.
       site.backups = site.backups.slice(-1);
-      site.undoesTo = undefined;
+      Object.assign(site, { undoesTo: undefined, archivedSince: undefined });
     },
   },
   'export and import': {
@@ -30,6 +31,35 @@ export const OPERATIONS: Steps<LocalSite> = {
       await site.run('ctl', 'del', SETTING);
       await insist(world, site, 'backup', 'import', `${value}.ndjson`, site.restoreFlags.yes);
       await expectSetting(site, value);
+    },
+  },
+  'restore from before the move': {
+    isRisky: true,
+    needs: [...SET_UP, 'move'],
+    applies: (site) => isPrimary(site) && site.predecessor !== undefined,
+    run(site, world) {
+      const { site: former, write } = site.predecessor!;
+      const flags = [
+        '--in-place',
+        `--from=${former.objectsDirectory}`,
+        `--source-cluster=${former.asSource.cluster}`,
+        `--revision=${write.acknowledged!.revision}`,
+      ];
+      return restore(site, world, flags, (state) => state === write);
+    },
+  },
+  'try a restore with the same name and destination': {
+    needs: SET_UP,
+    applies: isArchived,
+    async run(site, world) {
+      await using copy = site.lookalike();
+      const bootstrap = { from: { destination: { kind: 'backup' } } };
+      copy.write({ ...site.settings, members: 1, standby: undefined, bootstrap });
+      // A refusal is safe too. No other site may ever have this write.
+      if ((await copy.start()).isOk) await copy.run('ctl', 'put', HEAD, 'a write of the copy');
+      await sleep(REACTION_MS);
+      await copy.attempt('stop');
+      world.shell(`rm -rf ${copy.name}`);
     },
   },
   'force a promotion': {
@@ -59,7 +89,7 @@ export const OPERATIONS: Steps<LocalSite> = {
     },
   },
   'force the former primary by mistake': {
-    needs: [...SET_UP, 'move'],
+    needs: [...SET_UP, 'move, and leave the former primary'],
     applies: (site) => site.role === 'stepped down',
     async run(site) {
       const { standby = {} } = site.settings;

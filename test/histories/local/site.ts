@@ -19,14 +19,23 @@ export class LocalSite extends Site {
   readonly destination: string;
   readonly #cluster: string;
   readonly #port: number;
+  readonly #surroundings: Surroundings;
 
-  constructor(name: SiteName, surroundings: Surroundings, port: number) {
+  /** @param identity the site whose cluster name and destination it has */
+  constructor(name: SiteName, surroundings: Surroundings, port: number, identity = name) {
     super(name, surroundings);
     const { directory, setup } = surroundings;
     this.directory = join(directory, name);
-    this.destination = setup.sites === 'one destination' ? 'backups' : `backups-${name}`;
-    this.#cluster = setup.sites === 'equal names' ? 'shop' : name;
+    this.destination = setup.sites === 'one destination' ? 'backups' : `backups-${identity}`;
+    this.#cluster = setup.sites === 'equal names' ? 'shop' : identity;
     this.#port = port;
+    this.#surroundings = surroundings;
+  }
+
+  lookalike(): LocalSite {
+    const copy = new LocalSite('copy', this.#surroundings, this.#port + 50, this.name);
+    copy.runsLastRelease = this.runsLastRelease;
+    return copy;
   }
 
   get asSource(): Source {
@@ -62,7 +71,7 @@ export class LocalSite extends Site {
     fs.writeFileSync(join(this.directory, 'cluster.yaml'), text);
   }
 
-  protected commandLine(args: readonly string[]): string {
+  commandLine(args: readonly string[]): string {
     return `(cd ${this.name} && binnacle ${args.join(' ')})`;
   }
 
@@ -80,6 +89,16 @@ export class LocalSite extends Site {
   async interrupt(afterMs: number, ...args: string[]): Promise<void> {
     this.log(`(cd ${this.name} && timeout -s KILL ${afterMs / 1000} binnacle ${args.join(' ')})`);
     await this.ask(args, afterMs).catch(() => {});
+  }
+
+  override async readBackup(name: string, key: string): Promise<string> {
+    const flags = [`--name=${name}`, `--prefix=${key}`];
+    const args = ['backup', 'export', `../${this.destination}`, ...flags];
+    const { isOk, stdout, output } = await this.attempt(...args);
+    must(isOk, 'backups', `backup ${name} cannot be read:\n${output}`);
+    const lines = stdout.trim().split('\n');
+    const records = lines.map((line) => JSON.parse(line) as { key?: string; value?: string });
+    return records.find((record) => record.key === key)?.value ?? '';
   }
 
   start(): Promise<Result> {
@@ -119,13 +138,16 @@ export class LocalSite extends Site {
     return { supervisor: supervisorPid, ...pids };
   }
 
-  kill(names = Object.keys(this.processes)): void {
+  kill(names = Object.keys(this.processes), signal: 'KILL' | 'STOP' | 'CONT' = 'KILL'): void {
     const { processes } = this;
     if (names.length === 0) return;
-    this.log(`# kill -9 in ${this.name}: ${names.join(', ')}`);
+    const fields = names.map((name) =>
+      name === 'supervisor' ? '.supervisorPid' : `.pids.${name}`,
+    );
+    this.log(`kill -s ${signal} $(jq '${fields.join(', ')}' ${this.name}/.binnacle/run.json)`);
     for (const name of names) {
       try {
-        process.kill(processes[name]!, 'SIGKILL');
+        process.kill(processes[name]!, `SIG${signal}`);
       } catch {
         // It has exited already.
       }

@@ -17,7 +17,7 @@ export async function backUp(site: Site, world: World, verb = 'run'): Promise<vo
   site.repeat = () => backUp(site, world, verb);
 }
 
-async function restore(
+export async function restore(
   site: Site,
   world: World,
   flags: readonly string[],
@@ -33,11 +33,11 @@ async function restore(
 
 /** An acknowledged write of the current timeline. */
 async function archivedWrite(site: Site, world: World, choice: number): Promise<Write> {
-  if (site.archivedSince === undefined) await archived(site);
-  const first = (site.archivedSince ??= await world.nextWrite(site));
   const writes = [...ancestry(await world.nextWrite(site))];
   await archived(site);
-  const candidates = writes.slice(0, writes.indexOf(first)).filter((one) => one.acknowledged);
+  const candidates = writes
+    .slice(0, writes.indexOf(site.archivedSince!) + 1)
+    .filter((one) => one.acknowledged);
   return candidates[Math.floor((candidates.length * choice) / 12)]!;
 }
 
@@ -74,6 +74,7 @@ export const DATA: Steps = {
   },
   'restore a revision': {
     isRisky: true,
+    setup: { archives: true },
     applies: isArchived,
     async run(site, world, choice) {
       const write = await archivedWrite(site, world, choice);
@@ -83,6 +84,7 @@ export const DATA: Steps = {
   },
   'restore a time': {
     isRisky: true,
+    setup: { archives: true },
     applies: isArchived,
     async run(site, world, choice) {
       const write = await archivedWrite(site, world, choice);
@@ -93,13 +95,13 @@ export const DATA: Steps = {
     },
   },
   'repeat the last command': {
-    needs: ['restore a revision', 'back up'],
+    needs: ['restore a revision'],
     applies: (site) => isPrimary(site) && site.repeat !== undefined,
     run: (site) => site.repeat!(),
   },
   'undo the restore': {
     isRisky: true,
-    needs: ['restore a revision', 'restore a backup', 'back up'],
+    needs: ['restore a revision'],
     applies: (site) => isPrimary(site) && site.undoesTo !== undefined,
     run(site, world) {
       const { undoesTo } = site;
@@ -107,6 +109,7 @@ export const DATA: Steps = {
     },
   },
   'restore a prefix, and undo that': {
+    needs: ['back up'],
     applies: isPrimary,
     async run(site, world, choice) {
       const [older, newer] = [`older-${Date.now()}`, `newer-${Date.now()}`];

@@ -5,10 +5,11 @@ import { until } from '../invariants.ts';
 import { contains } from '../model.ts';
 import { archived, start } from '../operator.ts';
 import type { Settings, Site } from '../site.ts';
+import type { World } from '../world.ts';
 import { backUp } from './data.ts';
 import { pick, type Steps } from './step.ts';
 
-export const SET_UP = ['set up a standby'];
+export const SET_UP = ['set up a standby'] as const;
 /** A primary reacts to a setting within this time, if it does at all. */
 export const REACTION_MS = 6_000;
 
@@ -46,15 +47,30 @@ export function follow(site: Site, source: Site): void {
 }
 
 export function exchangeRoles(successor: Site, former: Site): void {
+  successor.predecessor = former.archivedSince && { site: former, write: former.archivedSince };
   Object.assign(successor, { role: 'primary', archivedSince: undefined, undoesTo: undefined });
   Object.assign(former, { role: 'standby', mayAcknowledge: false, copied: undefined });
   for (const [name, credential] of former.declared) successor.declared.set(name, credential);
   former.declared.clear();
 }
 
+/** @returns the former primary */
+async function move(site: Site, world: World): Promise<Site> {
+  const primary = world.primaryOf(site)!;
+  site.write({ standby: { from: primary.asSource, promote: 'planned' } });
+  await catchesUp(world, site);
+  const stepDownFor = await tokenOf(site);
+  site.mayAcknowledge = true;
+  primary.write({ standby: { from: primary.settings.standby?.from, stepDownFor } });
+  await world.nextWrite(site);
+  exchangeRoles(site, primary);
+  return primary;
+}
+
 export const ROLES: Steps = {
   'set up a standby': {
     isRisky: true,
+    setup: { archives: true },
     applies: (site, { setup }) => site.role === 'unused' && setup.archives,
     async run(site, world) {
       const primary = world.primaryOf(world)!;
@@ -68,24 +84,23 @@ export const ROLES: Steps = {
     needs: SET_UP,
     applies: isStandby,
     async run(site, world, choice) {
-      const primary = world.primaryOf(site)!;
-      site.write({ standby: { from: primary.asSource, promote: 'planned' } });
-      await catchesUp(world, site);
-      const stepDownFor = await tokenOf(site);
-      site.mayAcknowledge = true;
-      primary.write({ standby: { from: primary.settings.standby?.from, stepDownFor } });
-      await world.nextWrite(site);
-      exchangeRoles(site, primary);
-      if (choice % 4 === 0) primary.role = 'stepped down';
-      if (choice % 4 === 0 && !primary.settings.standby?.from) return;
-      primary.role = 'standby';
-      if (choice % 2 === 0) return follow(primary, site);
-      site.write({ standby: { from: primary.asSource } });
-      primary.write({ standby: { from: site.asSource } });
+      const former = await move(site, world);
+      // Some operators leave the settings of the move in place.
+      if (choice % 2 === 0) return follow(former, site);
+      site.write({ standby: { from: former.asSource } });
+      former.write({ standby: { from: site.asSource } });
+    },
+  },
+  'move, and leave the former primary': {
+    needs: SET_UP,
+    applies: isStandby,
+    async run(site, world) {
+      const former = await move(site, world);
+      if (former.settings.standby?.from === undefined) former.role = 'stepped down';
     },
   },
   'follow the successor': {
-    needs: [...SET_UP, 'move'],
+    needs: [...SET_UP, 'move, and leave the former primary'],
     applies: (site) => site.role === 'stepped down',
     async run(site, world) {
       site.role = 'standby';

@@ -33,8 +33,13 @@ export const SETTINGS: Steps = {
     applies: isPrimary,
     run: (site) => deploy(site, { members: site.settings.members === 1 ? 3 : 1 }),
   },
-  'rotate the CA': { applies: hasTls, run: (site) => rotate(site, 'caGeneration') },
+  'rotate the CA': {
+    setup: { tls: 'mutual' },
+    applies: hasTls,
+    run: (site) => rotate(site, 'caGeneration'),
+  },
   'rotate the certificates': {
+    setup: { tls: 'mutual' },
     applies: hasTls,
     run: (site) => rotate(site, 'certificateGeneration'),
   },
@@ -50,7 +55,7 @@ export const SETTINGS: Steps = {
     },
   },
   'leave out the backup key': {
-    needs: ['add a backup key'],
+    setup: { encrypts: true },
     applies: (site) => isPrimary(site) && site.plainFiles !== undefined,
     async run(site, world) {
       await backUp(site, world);
@@ -68,7 +73,7 @@ export const SETTINGS: Steps = {
     },
   },
   'remove a client': {
-    needs: ['declare a client'],
+    setup: { declaresClient: true },
     applies: (site) => isPrimary(site) && site.declared.size > 0,
     run(site, world, choice) {
       const { [pick([...site.declared.keys()], choice)]: _, ...clients } = site.settings.clients;
@@ -76,7 +81,7 @@ export const SETTINGS: Steps = {
     },
   },
   'add a user': {
-    needs: ['declare a client'],
+    setup: { declaresClient: true },
     applies: hasLogins,
     async run(site) {
       const user = `user${Date.now()}`;
@@ -90,21 +95,26 @@ export const SETTINGS: Steps = {
   },
   'revoke a password': {
     isRisky: true,
-    needs: ['add a user', 'declare a client'],
+    needs: ['add a user'],
     applies: (site) => hasLogins(site) && site.store.users.length > 0,
     async run(site, world, choice) {
       const credential = site.store.users.shift()!;
       using root = new Client(site.root);
       const { user = '' } = credential.login;
-      world.log(`# ${choice % 2 ? 'change the password of' : 'delete'} ${user}`);
       // A restore of an earlier state of a lost site can have removed the user.
       if (!(await root.auth.users()).includes(user)) return;
-      await (choice % 2 ? root.auth.changePassword(user, 'other') : root.auth.deleteUser(user));
+      if (choice % 2 === 0) await site.run('ctl', 'user', 'delete', user);
+      else {
+        const command = site.commandLine(['ctl', 'user', 'passwd', user, '--interactive=false']);
+        world.log(`echo other | ${command}`);
+        await root.auth.changePassword(user, 'other');
+      }
       site.store.revoked.push(credential);
     },
   },
   'apply earlier settings': {
     isRisky: true,
+    needs: ['declare a client'],
     applies: (site) => isInUse(site) && site.earlierSettings.length > 1,
     async run(site, _, choice) {
       // That setting starts a drill whenever it is applied.
@@ -115,6 +125,7 @@ export const SETTINGS: Steps = {
     },
   },
   upgrade: {
+    setup: { startsWithLastRelease: true },
     applies: (site) => isInUse(site) && site.runsLastRelease,
     async run(_, world) {
       world.log('# from here on, with this release');

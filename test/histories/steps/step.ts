@@ -1,9 +1,23 @@
+import type { Setup } from '../history.ts';
 import type { Site } from '../site.ts';
 import type { World } from '../world.ts';
 
+/** The steps that others need, in the order in which a history begins with them. */
+export const PREPARATIONS = [
+  'declare a client',
+  'add a user',
+  'set up a standby',
+  'move',
+  'move, and leave the former primary',
+  'back up',
+  'copy the disks',
+  'restore a revision',
+] as const;
+
 interface StepKind<S extends Site> {
-  /** The steps without which it never applies. */
-  readonly needs?: readonly string[];
+  /** Without these steps and settings, it never applies. */
+  readonly needs?: readonly (typeof PREPARATIONS)[number][];
+  readonly setup?: Partial<Setup>;
   /** It is drawn more often. */
   readonly isRisky?: true;
   applies(site: S, world: World<S>): boolean;
