@@ -128,7 +128,7 @@ memory_seeds() {
   as_root npm run --silent test:memory -- "$@"
 }
 
-phase_memory() { memory_seeds; }
+phase_memory() { memory_seeds $(repeats || echo --sample); }
 
 prepare_histories() { prepare_deployments; }
 

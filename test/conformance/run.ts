@@ -20,7 +20,7 @@ import { Report } from '../support/report.ts';
 
 /** etcd's suites repeat each test for up to a dozen cluster configurations. */
 const SAMPLE = new RegExp(
-  '^Test(KV|Txn|Watch$|Lease(?!Revoke_)|Compact$|Alarm$|Status|MemberList|AuthTxn|' +
+  '^Test(KVPut|KVGet$|TxnSucc|TxnRange|Watch$|LeaseGrantRevoke|Compact$|Alarm$|AuthTxn|' +
     'CurlV3Watch|ReleaseUpgrade.|V3Metrics)',
 );
 const tests = process.argv.includes('sample') ? SAMPLE : /^/;

@@ -2,6 +2,7 @@
  * `npm run test:memory` looks for a load that gets a member killed for lack of memory. It requires
  * permission to create a memory cgroup. See docs/design/testing.md#the-memory-generator.
  *
+ *   --sample         one default seed for each scenario
  *   --seed N         start at this seed, and run only it unless --seeds is given
  *   --seeds COUNT    the number of seeds
  *   --limit-mib MIB  every member's memory limit, instead of the seed's
@@ -19,10 +20,17 @@ import { runSeed } from './seed.ts';
  * and a full member at each limit.
  */
 const DEFAULT_SEEDS = [1, 86, 6, 2, 57, 5, 8];
+const SAMPLE = [6, 57, 5];
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({
-  options: { seed: text, seeds: text, 'limit-mib': text, scenario: text },
+  options: {
+    seed: text,
+    seeds: text,
+    'limit-mib': text,
+    scenario: text,
+    sample: { type: 'boolean' },
+  },
 });
 const [first, length] = [Number(values.seed ?? 1), Number(values.seeds ?? 1)];
 if (![first, length].every((number) => Number.isInteger(number) && number > 0))
@@ -35,7 +43,8 @@ const scenario = SCENARIOS.find((name) => name === values.scenario);
 if (scenario !== values.scenario)
   throw new Error(`--scenario must be one of ${SCENARIOS.join(', ')}`);
 const isDefault = values.seed === undefined && values.seeds === undefined;
-const seeds = isDefault ? DEFAULT_SEEDS : Array.from({ length }, (_, at) => first + at);
+const defaults = values.sample ? SAMPLE : DEFAULT_SEEDS;
+const seeds = isDefault ? defaults : Array.from({ length }, (_, at) => first + at);
 
 try {
   limitMemory(512 * MIB)[Symbol.dispose]();
