@@ -48,7 +48,7 @@ export async function continueFromOlderData(
 
   const record = readProgress(paths, state);
   if (new Set(disks.map(({ clusterId }) => clusterId)).size > 1)
-    return record !== undefined && dropOutdated(paths, state, disks, record, notices);
+    return dropOutdated(paths, state, disks, record, notices);
   const records = [
     record && (await isOlderThan(utility, disks, record)) ? record : undefined,
     await checkDestination(paths, config, disks, notices),
@@ -67,10 +67,15 @@ async function dropOutdated(
   paths: Paths,
   state: ClusterState,
   disks: readonly DiskSurvey[],
-  record: RecordedProgress,
+  record: RecordedProgress | undefined,
   notices: Notices,
 ): Promise<boolean> {
-  const current = disks.filter(({ clusterId }) => formatId(clusterId) === record.clusterId);
+  // Unless the record names another, the newest disk has the right ID: a restore raises the revision.
+  const newestFirst = disks.toSorted((a, b) => b.revision - a.revision);
+  const recorded = disks.find(({ clusterId }) => formatId(clusterId) === record?.clusterId);
+  const current = disks.filter(
+    ({ clusterId }) => clusterId === (recorded ?? newestFirst[0]!).clusterId,
+  );
   const others = disks.filter((disk) => !current.includes(disk));
   // The record can predate a restore that was interrupted, whose disks have higher revisions.
   const isOutdated = ({ revision }: DiskSurvey) => current.some((one) => one.revision > revision);
@@ -83,12 +88,17 @@ async function dropOutdated(
   }
   // The disks with the right ID can be older copies too.
   const hasQuorum = current.length * 2 > state.members.length;
-  if (hasQuorum && !(await isOlderThan(tool(), current, record))) writeState(paths, state);
+  const isOlder = record !== undefined && (await isOlderThan(tool(), current, record));
+  if (hasQuorum && !isOlder) writeState(paths, state);
   else await continueFrom(current, record, notices);
   return true;
 }
 
-async function continueFrom(disks: readonly DiskSurvey[], known: KnownProgress, notices: Notices) {
+async function continueFrom(
+  disks: readonly DiskSurvey[],
+  known: KnownProgress | undefined,
+  notices: Notices,
+) {
   const plan = await planForDisks(disks, true);
   await recoverDisks(tool(), plan, known);
   await keepOnlyMember(plan.survivor.dataDir);

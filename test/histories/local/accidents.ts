@@ -1,6 +1,5 @@
 // What happens to a site, and what its operator does about it.
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkUnhealthy } from '../checks.ts';
 import { until } from '../invariants.ts';
@@ -9,9 +8,8 @@ import { archived, insist, start } from '../operator.ts';
 import type { World } from '../world.ts';
 import { backUp } from '../steps/data.ts';
 import { hasThree, isArchived, isInUse, isPrimary, pick, type Steps } from '../steps/step.ts';
-import type { LocalSite } from './site.ts';
+import { membersIn, type LocalSite } from './site.ts';
 
-const membersIn = (site: LocalSite): string => `${site.name}/.binnacle/members`;
 const disksOf = (site: LocalSite): string[] => readdirSync(site.path('members'));
 
 /** Lets the processes release their files and ports. */
@@ -135,50 +133,6 @@ export const ACCIDENTS: Steps<LocalSite> = {
       site.role = 'standby';
       site.write({ standby: { from: world.primaryOf(site)!.asSource } });
       await start(world, site);
-    },
-  },
-  'copy the disks': {
-    applies: isPrimary,
-    async run(site, world) {
-      const copied = site.store.latest;
-      await site.run('stop');
-      world.shell(`rm -rf ${site.name}/copy && cp -a ${membersIn(site)} ${site.name}/copy`);
-      site.copied = copied;
-      await start(world, site);
-    },
-  },
-  'put back the copied disks': {
-    isRisky: true,
-    needs: ['copy the disks'],
-    applies: (site) => isPrimary(site) && site.copied !== undefined,
-    async run(site, world) {
-      const { copied } = site;
-      await site.run('stop');
-      world.shell(`rm -rf ${membersIn(site)} && cp -a ${site.name}/copy ${membersIn(site)}`);
-      await start(world, site);
-      await world.goesBack(site, 'the copy', (state) => contains(state, copied!));
-      site.archivedSince = undefined;
-    },
-  },
-  'put back some copied disks': {
-    isRisky: true,
-    needs: ['copy the disks'],
-    setup: { members: 3 },
-    applies: (site) => hasThree(site) && site.copied !== undefined,
-    async run(site, world, choice) {
-      const current = site.store.latest;
-      const disks = readdirSync(join(site.directory, 'copy')).slice(0, 1 + (choice % 2));
-      await world.nextWrite(site);
-      await site.run('stop');
-      for (const disk of disks) {
-        const path = `${membersIn(site)}/${disk}`;
-        world.shell(`rm -rf ${path} && cp -a ${site.name}/copy/${disk} ${path}`);
-      }
-      await start(world, site);
-      // Two disks can have had the only copies of the last write.
-      if (disks.length > 1)
-        await world.goesBack(site, 'the third disk', (to) => contains(to, current));
-      site.archivedSince = undefined;
     },
   },
   'lose the destination for a while': {

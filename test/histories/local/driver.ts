@@ -8,13 +8,14 @@ import { DATA } from '../steps/data.ts';
 import { ROLES } from '../steps/roles.ts';
 import { SETTINGS } from '../steps/settings.ts';
 import { ACCIDENTS } from './accidents.ts';
+import { COPIES } from './copies.ts';
 import { OPERATIONS } from './operations.ts';
 import { LocalSite } from './site.ts';
 
 const PORTS_PER_SITE = 100;
 
 export const LOCAL: Driver<LocalSite> = {
-  steps: { ...DATA, ...SETTINGS, ...ROLES, ...OPERATIONS, ...ACCIDENTS },
+  steps: { ...DATA, ...SETTINGS, ...ROLES, ...OPERATIONS, ...ACCIDENTS, ...COPIES },
   adapt: (setup) => setup,
   async createSites(surroundings, stack) {
     const { first } = stack.use(await reservePorts());

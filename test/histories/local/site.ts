@@ -13,6 +13,8 @@ import { Site, type Result, type Source, type Surroundings } from '../site.ts';
 const ENV = { BINNACLE_TEST_THRESHOLD_DIVISOR: '4096', NO_COLOR: '1' };
 const COMMAND_LIMIT_MS = 180_000;
 
+export const membersIn = (site: Site): string => `${site.name}/.binnacle/members`;
+
 export class LocalSite extends Site {
   readonly directory: string;
   /** Relative to the directory of all sites. */
