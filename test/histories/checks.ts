@@ -41,13 +41,14 @@ const CHECKS = {
 
   standby: catchesUp,
 
-  'stepped down': (_: World, site: Site) => checkUnhealthy(site),
+  'stepped down': checkUnhealthy,
 };
 
 /** Call while it serves nobody. */
-export async function checkUnhealthy(site: Site): Promise<void> {
+export async function checkUnhealthy(world: World, site: Site): Promise<void> {
   const { isOk, output } = await site.ask(['doctor']);
-  must(!isOk, 'status', `doctor is content with ${site.name}, which serves nobody:\n${output}`);
+  const message = `doctor is content with ${site.name}, which serves nobody:\n${output}`;
+  if (isOk) world.report(new Violation('status', message));
 }
 
 const logWait = (world: World, site: Site): void =>

@@ -13,10 +13,10 @@ import { membersIn, type LocalSite } from './site.ts';
 const disksOf = (site: LocalSite): string[] => readdirSync(site.path('members'));
 
 /** Lets the processes release their files and ports. */
-async function crash(site: LocalSite): Promise<void> {
+async function crash(site: LocalSite, world: World): Promise<void> {
   site.kill();
   await sleep(300);
-  await checkUnhealthy(site);
+  await checkUnhealthy(world, site);
 }
 
 async function lose(
@@ -27,7 +27,7 @@ async function lose(
 ): Promise<void> {
   const saved = site.store.latest;
   await (site.settings.backup.continuous ? archived(site) : backUp(site, world, 'save'));
-  await crash(site);
+  await crash(site, world);
   world.shell(`rm -rf ${path}`);
   site.declared.clear();
   for (const peer of world.peersOf(site)) if (peer !== site) await site.copySeed(peer);
@@ -53,16 +53,16 @@ export const ACCIDENTS: Steps<LocalSite> = {
   'cut the power': {
     applies: isInUse,
     async run(site, world) {
-      await crash(site);
+      await crash(site, world);
       await start(world, site);
     },
   },
   'freeze a majority': {
     applies: isPrimary,
-    async run(site) {
+    async run(site, world) {
       const frozen = ['m1', 'm2'].slice(0, site.settings.members);
       site.kill(frozen, 'STOP');
-      await checkUnhealthy(site).finally(() => site.kill(frozen, 'CONT'));
+      await checkUnhealthy(world, site).finally(() => site.kill(frozen, 'CONT'));
     },
   },
   'interrupt a backup': {
@@ -93,7 +93,7 @@ export const ACCIDENTS: Steps<LocalSite> = {
     setup: { members: 3 },
     applies: hasThree,
     async run(site, world, choice) {
-      await crash(site);
+      await crash(site, world);
       world.shell(`rm -rf ${membersIn(site)}/${pick(disksOf(site), choice)}`);
       await start(world, site);
     },
@@ -105,7 +105,7 @@ export const ACCIDENTS: Steps<LocalSite> = {
     async run(site, world, choice) {
       const replicated = site.store.latest;
       await world.nextWrite(site);
-      await crash(site);
+      await crash(site, world);
       const survivor = pick(disksOf(site), choice);
       for (const disk of disksOf(site).filter((one) => one !== survivor))
         world.shell(`rm -rf ${membersIn(site)}/${disk}`);
@@ -128,7 +128,7 @@ export const ACCIDENTS: Steps<LocalSite> = {
     applies: isInUse,
     async run(site, world, choice) {
       if (isPrimary(site)) return lose(site, world, `${site.name}/.binnacle`, choice);
-      await crash(site);
+      await crash(site, world);
       world.shell(`find ${site.name}/.binnacle -mindepth 1 -not -name clients.seed -delete`);
       site.role = 'standby';
       site.write({ standby: { from: world.primaryOf(site)!.asSource } });
