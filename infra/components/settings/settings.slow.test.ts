@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
 import { expect, test } from 'vitest';
 import { checkKubernetesConfig, clusterShape } from '../../../node/src/cluster-config/index.ts';
+import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import { configurations } from '../../chart/testing/matrix.ts';
 import { clusterObjects, type ClusterSetup } from '../../objects/index.ts';
 import { statefulSet } from '../../objects/stateful-set.ts';
@@ -65,7 +66,9 @@ function filledIn(preview: unknown, actual: unknown): unknown {
 
 test('there is a case for each of the settings', () => expect(cases.size).toBeGreaterThan(200));
 
-test.each([...cases])('%s', async (_, [path, args]) => {
+const selected = [...cases].filter((_, index) => isFullRun || index % 8 === 0);
+
+test.each(selected)('%s', async (_, [path, args]) => {
   const value = valueAt(args, path);
   const plain = await declared(args);
   const forms = {
