@@ -110,6 +110,8 @@ function contentsOf(file: string): Buffer {
 
 export async function checkBackups(world: World, site: Site): Promise<void> {
   if (site.backups.length === 0 && !site.settings.backup.continuous) return;
+  // Earlier settings can lack the key.
+  if (site.plainFiles !== undefined && !site.settings.encrypts) site.write({ encrypts: true });
   const list = await site.run('backup', 'list');
   for (const { name } of site.backups)
     must(list.includes(name), 'backups', `backup ${name} of ${site.name} is gone:\n${list}`);

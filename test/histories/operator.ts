@@ -8,10 +8,14 @@ import type { World } from './world.ts';
 const ATTEMPTS = 4;
 
 export async function applied(site: Site): Promise<void> {
-  const { settings } = site;
-  if (site.appliedSettings !== settings)
-    await until('advice', `${site.name} to apply its settings`, () => site.unapplied());
-  site.appliedSettings = settings;
+  if (site.appliedSettings !== site.settings)
+    await until('advice', `${site.name} to apply its settings`, async () => {
+      const status = await site.unapplied();
+      if (status?.includes('Set backup.encryption') && !site.settings.encrypts)
+        site.write({ encrypts: true });
+      return status;
+    });
+  site.appliedSettings = site.settings;
   if (site.role === 'primary') await noteClients(site);
 }
 

@@ -1,5 +1,4 @@
 // What happens to a site, and what its operator does about it.
-import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkUnhealthy } from '../checks.ts';
 import { until } from '../invariants.ts';
@@ -8,9 +7,7 @@ import { archived, insist, start } from '../operator.ts';
 import type { World } from '../world.ts';
 import { backUp } from '../steps/data.ts';
 import { hasThree, isArchived, isInUse, isPrimary, pick, type Steps } from '../steps/step.ts';
-import { membersIn, type LocalSite } from './site.ts';
-
-const disksOf = (site: LocalSite): string[] => readdirSync(site.path('members'));
+import { disksIn, membersIn, type LocalSite } from './site.ts';
 
 /** Lets the processes release their files and ports. */
 async function crash(site: LocalSite, world: World): Promise<void> {
@@ -94,7 +91,7 @@ export const ACCIDENTS: Steps<LocalSite> = {
     applies: hasThree,
     async run(site, world, choice) {
       await crash(site, world);
-      world.shell(`rm -rf ${membersIn(site)}/${pick(disksOf(site), choice)}`);
+      world.shell(`rm -rf ${membersIn(site)}/${pick(disksIn(site.path('members')), choice)}*`);
       await start(world, site);
     },
   },
@@ -106,9 +103,9 @@ export const ACCIDENTS: Steps<LocalSite> = {
       const replicated = site.store.latest;
       await world.nextWrite(site);
       await crash(site, world);
-      const survivor = pick(disksOf(site), choice);
-      for (const disk of disksOf(site).filter((one) => one !== survivor))
-        world.shell(`rm -rf ${membersIn(site)}/${disk}`);
+      const survivor = pick(disksIn(site.path('members')), choice);
+      for (const disk of disksIn(site.path('members')).filter((one) => one !== survivor))
+        world.shell(`rm -rf ${membersIn(site)}/${disk}*`);
       const command = ['recover', `.binnacle/members/${survivor}`];
       const plan = await site.ask(command);
       const clusterId = /Cluster ([\da-f]+) would/.exec(plan.output)?.[1];

@@ -1,16 +1,12 @@
 // Older copies of the data directories are put back, as from a snapshot of a machine.
-import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { contains } from '../model.ts';
 import { start } from '../operator.ts';
 import { hasThree, isPrimary, type Steps } from '../steps/step.ts';
 import type { World } from '../world.ts';
-import { membersIn, type LocalSite } from './site.ts';
+import { disksIn, membersIn, type LocalSite } from './site.ts';
 
 type Copy = 'copy' | 'older-copy';
-
-const disksIn = ({ directory }: LocalSite, copy: Copy): string[] =>
-  existsSync(join(directory, copy)) ? readdirSync(join(directory, copy)) : [];
 
 function putBack(site: LocalSite, world: World, copy: Copy, disks: readonly string[]): void {
   for (const disk of disks) {
@@ -19,8 +15,7 @@ function putBack(site: LocalSite, world: World, copy: Copy, disks: readonly stri
   }
 }
 
-const membersOf = (site: LocalSite, copy: Copy): string[] =>
-  disksIn(site, copy).filter((name) => /^m\d+$/.test(name));
+const membersOf = (site: LocalSite, copy: Copy): string[] => disksIn(join(site.directory, copy));
 
 export const COPIES: Steps<LocalSite> = {
   'copy the disks': {

@@ -15,6 +15,10 @@ const COMMAND_LIMIT_MS = 180_000;
 
 export const membersIn = (site: Site): string => `${site.name}/.binnacle/members`;
 
+/** The data directories of the members, without the files and old data beside them. */
+export const disksIn = (directory: string): string[] =>
+  fs.existsSync(directory) ? fs.readdirSync(directory).filter((name) => /^m\d+$/.test(name)) : [];
+
 export class LocalSite extends Site {
   readonly directory: string;
   /** Relative to the directory of all sites. */
