@@ -50,6 +50,7 @@ const REPLICATION: Record<string, Case> = {
   },
   two: {
     ...DEFERRING,
+    isLong: true,
     size: 2,
     initialSize: 2,
     anywhere: { write: 1, campaign: 1, crash: 1, delay: 1 },
@@ -70,9 +71,10 @@ const REPLICATION: Record<string, Case> = {
 const DISKS: Record<string, Case> = {
   backlog: { ...THREE, opening: BACKLOG, anywhere: { write: 1, crash: 1, delay: 1 } },
   compaction: { ...THREE, opening: HUNG, anywhere: { write: 1, compact: 1, delay: 1 } },
-  receipts: { ...THREE, opening: HUNG, anywhere: { write: 1, tick: 1, crash: 1 } },
+  receipts: { ...THREE, isLong: true, opening: HUNG, anywhere: { write: 1, tick: 1, crash: 1 } },
   'database-ahead': {
     ...DEFERRING,
+    isLong: true,
     anywhere: { delay: 1, crash: 1 },
     atRest: { write: 1, campaign: 1, cut: 2 },
     on: { write: [1], campaign: [3] },
@@ -88,6 +90,7 @@ const DISKS: Record<string, Case> = {
   },
   torn: {
     ...DEFERRING,
+    isLong: true,
     anywhere: { crash: 1, cut: 1 },
     atRest: { write: 1, campaign: 2 },
     on: { write: [1] },
@@ -122,6 +125,7 @@ const REQUESTS: Record<string, Case> = {
   },
   'fenced-reelection': {
     ...DEFERRING,
+    isLong: true,
     anywhere: { delay: 1, repeat: 1 },
     atRest: { write: 1, campaign: 2 },
     on: { write: [2] },
@@ -149,6 +153,7 @@ const MEMBERSHIP: Record<string, Case> = {
   },
   grow: {
     ...DEFERRING,
+    isLong: true,
     initialSize: 1,
     changes: [
       ['learner', 2],
@@ -202,6 +207,7 @@ const WIPED = {
 const LOST_STATE: Record<string, Case> = {
   'rollback-entries': {
     ...STRICT,
+    isLong: true,
     anywhere: { rollBack: 1, delay: 2 },
     atRest: { write: 1, campaign: 1 },
     on: { write: [1], rollBack: [2], campaign: [3] },
@@ -238,6 +244,7 @@ const LOST_STATE: Record<string, Case> = {
   },
   'wipe-growing': {
     ...GROWN,
+    isLong: true,
     size: 3,
     check: 'strict',
     changes: [['voter', 3]],
@@ -265,6 +272,7 @@ const DEFAULT_TIMEOUT: Record<string, Case> = {
   'default-wipe': {
     ...WIPED,
     ...DEFAULT,
+    isLong: true,
     atRest: { ...WIPED.atRest, tick: 2 },
     on: { write: [1], wipe: [2], crash: [2], tick: [2], campaign: [3] },
   },
@@ -299,6 +307,7 @@ const DEFAULT_TIMEOUT: Record<string, Case> = {
   },
   'default-intact-snapshot': {
     ...DEFAULT,
+    isLong: true,
     opening: COMPACTED,
     anywhere: { announce: 1, crash: 1 },
     atRest: { write: 1, campaign: 1 },
