@@ -12,7 +12,7 @@ async function operate(db: Store): Promise<void> {
   await db.assertNoDiff();
 }
 
-// By default, Helm performs the same operations in the next scenario, which runs at the same time.
+// By default, Helm performs the same operations in the next scenario.
 scenario(
   'deploy, scale, rotate and restore',
   { always: ['pulumi'], all: ['helm', 'helm4', 'argo'] },
@@ -25,7 +25,7 @@ scenario(
 
 scenario(
   'upgrade the last release, operate it, and roll back',
-  { always: ['helm'], all: ['pulumi'] },
+  { always: ['helm'], all: ['pulumi'], runsAlone: true },
   async (db) => {
     await db.useVersion(LAST_RELEASE);
     await db.install({ backup: { enabled: true } });

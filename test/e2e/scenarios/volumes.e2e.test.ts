@@ -21,7 +21,7 @@ async function withAllVoters(db: Store, work: Promise<unknown>): Promise<void> {
 // The data survives only if the move itself has copied it.
 scenario(
   'move a single member to a new volume',
-  { always: ['helm'], all: ['pulumi'] },
+  { all: ['helm', 'pulumi'] },
   async (db) => {
     await db.install({ members: 1, clients: { web: { permissions: [{ prefix: '/web/' }] } } });
     const before = await db.members.volumes();
