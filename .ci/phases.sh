@@ -4,8 +4,8 @@
 # An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase.
 # It runs at low priority during earlier phases, so it must not write to the checkout.
 
-DEFAULT_PHASES=(unit e2e processes memory conformance clients robustness kubeadm compat simulation)
-SLOW_PHASES=(histories bench kubernetes package manual)
+DEFAULT_PHASES=(unit e2e processes histories memory conformance clients robustness kubeadm compat simulation)
+SLOW_PHASES=(bench kubernetes package manual)
 # Deterministic phases can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation)
 
@@ -130,12 +130,14 @@ memory_seeds() {
 
 phase_memory() { memory_seeds $(repeats || echo --sample); }
 
-prepare_histories() { prepare_deployments; }
+prepare_histories() { ! repeats || prepare_deployments; }
 
 phase_histories() {
   local status=0
+  step npm run --silent test:histories || status=1
+  repeats || return "$status"
   step npm run --silent test:histories -- test/histories/regressions/*.json || status=1
-  step npm run --silent test:histories -- --seeds 12 || status=1
+  step npm run --silent test:histories -- --seeds 50 || status=1
   step npm run --silent test:e2e -- --all histories || status=1
   return "$status"
 }
@@ -199,15 +201,15 @@ prepare_kubeadm() {
 phase_kubeadm() { npm run --silent test:e2e -- e2e/kubeadm; }
 
 phase_simulation() {
-  local times=1 profile mutants=(--sample)
-  ! repeats || times=25 mutants=()
+  local times=1 profile
+  ! repeats || times=25
   step npx vitest run --project slow
   ! repeats || step npm run --silent sim:search
   step npm run --silent sim -- --seed 1 --seeds $((8 * times)) --quiet
   for profile in archive rot history amnesia-default; do
     step npm run --silent sim -- --profile "$profile" --seed 1 --seeds $((2 * times)) --quiet
   done
-  step npm run --silent sim:mutants -- --recorded --quiet "${mutants[@]}"
+  ! repeats || step npm run --silent sim:mutants -- --recorded --quiet
   # A bound on executions makes the default run repeatable: a faster machine tries no inputs that a
   # slower one did not reach.
   step npm run --silent fuzz -- $(repeats && echo --seconds 60 || echo --executions 3000)

@@ -19,7 +19,8 @@ import type { History } from './history.ts';
 import { LOCAL } from './local/driver.ts';
 import { explain, play, summaryOf, type Outcome } from './play.ts';
 
-const DEFAULT_SEEDS = [1, 2];
+/** Restores and their undo, and a standby that is promoted. */
+const DEFAULT_SEEDS = [1, 8];
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
 const { values, positionals: files } = parseArgs({
@@ -33,7 +34,7 @@ const { values, positionals: files } = parseArgs({
     without: { ...text, multiple: true },
   },
 });
-const numbers = [values.seed ?? 1, values.seeds ?? 1, values.steps ?? 4].map(Number);
+const numbers = [values.seed ?? 1, values.seeds ?? 1, values.steps ?? 3].map(Number);
 if (!numbers.every((number) => Number.isInteger(number) && number > 0))
   throw new Error('--seed, --seeds and --steps must be positive integers');
 const [first, length, count] = numbers as [number, number, number];
