@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { Client } from '../../node/src/client/index.ts';
 import { must, until } from './invariants.ts';
-import type { Result, Settings, Site } from './site.ts';
+import { PERMISSIONS, type Result, type Settings, type Site } from './site.ts';
 import type { World } from './world.ts';
 
 const ATTEMPTS = 4;
@@ -69,6 +69,8 @@ export async function followAdvice(world: World, site: Site, text: string): Prom
       text,
     ) ?? [];
   if (/encrypt/.test(text) && !encrypts) site.write({ encrypts: true });
+  else if (text.includes('Declare a client'))
+    site.write({ clients: { extra: { credentialGeneration: 1, permissions: PERMISSIONS } } });
   else if (
     /bootstrap(\.|: \{ )from/.test(text) &&
     bootstrap === undefined &&
