@@ -69,6 +69,8 @@ export async function followAdvice(world: World, site: Site, text: string): Prom
       text,
     ) ?? [];
   if (/encrypt/.test(text) && !encrypts) site.write({ encrypts: true });
+  else if (text.includes('remove standby.stepDownFor'))
+    site.write({ standby: { ...standby, stepDownFor: undefined } });
   else if (text.includes('Declare a client'))
     site.write({ clients: { extra: { credentialGeneration: 1, permissions: PERMISSIONS } } });
   else if (

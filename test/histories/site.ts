@@ -25,7 +25,7 @@ export interface Settings {
     | {
         readonly from?: Source | undefined;
         readonly promote?: string | undefined;
-        readonly stepDownFor?: string;
+        readonly stepDownFor?: string | undefined;
         readonly discardSuccessor?: string;
       }
     | undefined;

@@ -5,6 +5,9 @@ import type { ArchiveStatus } from './archive.ts';
 /** An archiver reports every five seconds, but followers learn of it only every five minutes. */
 export const ARCHIVER_SILENCE_MS = 6 * 60_000;
 
+/** An archiver's error contains this text if it has rejected the token of a step-down. */
+export const IGNORES_TOKEN = 'the cluster keeps serving and ignores stepDownFor';
+
 /** An archiver's error starts with this text if the archive itself works. */
 export const REPLACED = 'this cluster started empty, and lacks the data of ';
 

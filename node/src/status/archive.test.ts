@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { IGNORES_TOKEN } from '../client/archive-summary.ts';
 import type { ArchiveStatus } from '../client/index.ts';
 import { archiveFindings } from './archive.ts';
 
@@ -26,6 +27,12 @@ test('a lag is reported with the restorable point and the archiver’s error', (
   expect(findings({ lagMs: 180_000, error: 'access denied' })[0]).toContain(
     '3 min behind, restorable until 2026-03-01T10:00:00Z (timeline 0001-7f3a01c2); access denied',
   );
+});
+
+test('a rejected token is blamed on the setting, unless the archive is behind too', () => {
+  const error = `stepping down failed: ${IGNORES_TOKEN}, because it has been used`;
+  expect(findings({ error })[0]).toContain('-> remove standby.stepDownFor');
+  expect(findings({ error, lagMs: 180_000 })[0]).toContain('-> check that the archiver');
 });
 
 test('a stopped archiver is reported even if the cluster is idle', () => {

@@ -1,5 +1,10 @@
 // What `binnacle doctor` reports about continuous archiving.
-import { ARCHIVER_SILENCE_MS, REPLACED, archiveSummary } from '../client/archive-summary.ts';
+import {
+  ARCHIVER_SILENCE_MS,
+  IGNORES_TOKEN,
+  REPLACED,
+  archiveSummary,
+} from '../client/archive-summary.ts';
 import type { Observation } from './observation.ts';
 import type { Finding } from './finding.ts';
 
@@ -14,7 +19,13 @@ export function archiveFindings({ archive }: Pick<Observation, 'archive'>): Find
     return [{ severity: 'warning', what, advice }];
   }
   const isWorking = archive.error === '' || archive.error.startsWith(REPLACED);
-  if (archive.lagMs < LAG_WARNING_MS && isWorking && archive.archivedMs > 0) return [];
+  const isCurrent = archive.lagMs < LAG_WARNING_MS && archive.archivedMs > 0;
+  if (isCurrent && isWorking) return [];
+  if (isCurrent && archive.error.includes(IGNORES_TOKEN)) {
+    const advice =
+      'remove standby.stepDownFor; to move, set it to the token that the standby shows';
+    return [{ severity: 'warning', what, advice }];
+  }
   const advice =
     'check that the archiver is running and can write to its destination; its log has the details';
   return [{ severity: 'warning', what, advice }];

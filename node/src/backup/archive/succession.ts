@@ -2,6 +2,7 @@
 // configured or when the cluster has been replaced, and announces its cluster's own promotion.
 import { TIMESTAMP_INTERVAL_MS } from '../../apply/index.ts';
 import { successorIn, tokenProblem, type NamedInstallation } from '../../base/index.ts';
+import { IGNORES_TOKEN } from '../../client/archive-summary.ts';
 import { ownerText } from '../owner.ts';
 import type { TimelineRecord } from './base-link.ts';
 import { pointIn, type ArchiveContext } from './context.ts';
@@ -79,7 +80,7 @@ export class Succession {
       this.upload(pointIn(response).index);
     }
     this.hasRejected = true;
-    throw new Error(`the cluster keeps serving and ignores stepDownFor, because ${problem}`);
+    throw new Error(`${IGNORES_TOKEN}, because ${problem}`);
   }
 
   private async stepDown({ name, id }: NamedInstallation, isSuperseded: boolean): Promise<void> {
