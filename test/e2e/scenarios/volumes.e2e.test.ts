@@ -19,17 +19,13 @@ async function withAllVoters(db: Store, work: Promise<unknown>): Promise<void> {
 }
 
 // The data survives only if the move itself has copied it.
-scenario(
-  'move a single member to a new volume',
-  { all: ['helm', 'pulumi'] },
-  async (db) => {
-    await db.install({ members: 1, clients: { web: { permissions: [{ prefix: '/web/' }] } } });
-    const before = await db.members.volumes();
-    await withAllVoters(db, db.change({ storage: { generation: 2 } }));
-    assert.notDeepEqual(await db.members.volumes(), before);
-    await assertVolumes(db);
-  },
-);
+scenario('move a single member to a new volume', { all: ['helm', 'pulumi'] }, async (db) => {
+  await db.install({ members: 1, clients: { web: { permissions: [{ prefix: '/web/' }] } } });
+  const before = await db.members.volumes();
+  await withAllVoters(db, db.change({ storage: { generation: 2 } }));
+  assert.notDeepEqual(await db.members.volumes(), before);
+  await assertVolumes(db);
+});
 
 scenario('expand the volumes', { all: ['helm', 'pulumi'] }, async (db) => {
   const { namespace } = db;
