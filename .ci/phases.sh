@@ -130,7 +130,12 @@ memory_seeds() {
 
 phase_memory() { memory_seeds $(repeats || echo --sample); }
 
-prepare_histories() { ! repeats || prepare_deployments; }
+# The default seeds need neither the last release nor kind.
+prepare_histories() {
+  repeats || return 0
+  prepare_compat
+  prepare_deployments
+}
 
 phase_histories() {
   local status=0
