@@ -17,9 +17,11 @@ import {
   type RecordedProgress,
 } from '../recovery/quorum/older-data.ts';
 import { planForDisks, recoverDisks, surveyDisks } from '../recovery/quorum/on-disks.ts';
+import { oldDirectories, stagedRestore } from '../server/index.ts';
 import { Problem } from '../terminal/problem.ts';
 import { ownLocation } from './backup-location.ts';
 import type { Notices } from './notices.ts';
+import { outdatedDisks, type Lineage } from './outdated-disks.ts';
 import type { Paths } from './paths.ts';
 import { readProgress } from './progress-file.ts';
 import { moveToRemoved } from './scaling.ts';
@@ -59,10 +61,23 @@ export async function continueFromOlderData(
   return true;
 }
 
-/**
- * Copies from before a restore belong to another cluster ID. They cannot rejoin, and a majority of
- * them would serve the old data.
- */
+async function lineageOf(disks: readonly DiskSurvey[], record?: RecordedProgress): Promise<Lineage> {
+  const utility = tool();
+  const { disk } = utility.world;
+  const replaced: string[] = [];
+  const staged: string[] = [];
+  for (const { dataDir } of disks) {
+    for (const directory of await oldDirectories(disk, dataDir)) {
+      // A restore also replaces data that cannot be read.
+      const [old] = await surveyDisks(utility, [directory]).catch(() => []);
+      if (old !== undefined) replaced.push(formatId(old.clusterId));
+    }
+    const restore = await stagedRestore(disk, dataDir);
+    if (restore !== undefined) staged.push(restore.clusterId);
+  }
+  return { recorded: record?.clusterId, replaced, staged };
+}
+
 async function dropOutdated(
   paths: Paths,
   state: ClusterState,
@@ -70,16 +85,9 @@ async function dropOutdated(
   record: RecordedProgress | undefined,
   notices: Notices,
 ): Promise<boolean> {
-  // Unless the record names another, the newest disk has the right ID: a restore raises the revision.
-  const newestFirst = disks.toSorted((a, b) => b.revision - a.revision);
-  const recorded = disks.find(({ clusterId }) => formatId(clusterId) === record?.clusterId);
-  const current = disks.filter(
-    ({ clusterId }) => clusterId === (recorded ?? newestFirst[0]!).clusterId,
-  );
-  const others = disks.filter((disk) => !current.includes(disk));
-  // The record can predate a restore that was interrupted, whose disks have higher revisions.
-  const isOutdated = ({ revision }: DiskSurvey) => current.some((one) => one.revision > revision);
-  if (!others.every(isOutdated)) return false;
+  const others = outdatedDisks(disks, await lineageOf(disks, record));
+  if (others.length === 0) return false;
+  const current = disks.filter((disk) => !others.includes(disk));
   for (const member of state.members) {
     if (!others.some(({ dataDir }) => dataDir === paths.dataDir(member.name))) continue;
     const kept = moveToRemoved(paths, member.name);
