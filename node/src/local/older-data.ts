@@ -17,7 +17,7 @@ import {
   type RecordedProgress,
 } from '../recovery/quorum/older-data.ts';
 import { planForDisks, recoverDisks, surveyDisks } from '../recovery/quorum/on-disks.ts';
-import { oldDirectories, stagedRestore } from '../server/index.ts';
+import { oldDirectories, stagedRestore, surveyMembership } from '../server/index.ts';
 import { Problem } from '../terminal/problem.ts';
 import { ownLocation } from './backup-location.ts';
 import type { Notices } from './notices.ts';
@@ -55,13 +55,16 @@ export async function continueFromOlderData(
     record && (await isOlderThan(utility, disks, record)) ? record : undefined,
     await checkDestination(paths, config, disks, notices),
   ].filter((one) => one !== undefined);
-  if (records.length === 0) return false;
+  if (records.length === 0) return dropRemoved(paths, state, disks, record, notices);
 
   await continueFrom(disks, furthestOf(records), notices);
   return true;
 }
 
-async function lineageOf(disks: readonly DiskSurvey[], record?: RecordedProgress): Promise<Lineage> {
+async function lineageOf(
+  disks: readonly DiskSurvey[],
+  record?: RecordedProgress,
+): Promise<Lineage> {
   const utility = tool();
   const { disk } = utility.world;
   const replaced: string[] = [];
@@ -88,18 +91,57 @@ async function dropOutdated(
   const others = outdatedDisks(disks, await lineageOf(disks, record));
   if (others.length === 0) return false;
   const current = disks.filter((disk) => !others.includes(disk));
-  for (const member of state.members) {
-    if (!others.some(({ dataDir }) => dataDir === paths.dataDir(member.name))) continue;
-    const kept = moveToRemoved(paths, member.name);
-    notices.warn(`the data of ${member.name} predates a restore, and is kept in ${kept}`);
-    member.phase = 'leaving';
-  }
+  markLeaving(paths, state, others, 'predates a restore', notices);
   // The disks with the right ID can be older copies too.
   const hasQuorum = current.length * 2 > state.members.length;
   const isOlder = record !== undefined && (await isOlderThan(tool(), current, record));
   if (hasQuorum && !isOlder) writeState(paths, state);
   else await continueFrom(current, record, notices);
   return true;
+}
+
+/** A recovery keeps the cluster ID, and removes all members but one. Their copies cannot rejoin. */
+async function dropRemoved(
+  paths: Paths,
+  state: ClusterState,
+  all: readonly DiskSurvey[],
+  record: RecordedProgress | undefined,
+  notices: Notices,
+): Promise<boolean> {
+  const voters = state.members.filter(({ phase }) => phase === 'member');
+  const disks = all.filter(({ dataDir }) =>
+    voters.some(({ name }) => paths.dataDir(name) === dataDir),
+  );
+  const views = await Promise.all(
+    disks.map(({ dataDir, clusterId, memberId }) =>
+      surveyMembership(tool(), pathsOf(dataDir).database, { clusterId, localId: memberId }),
+    ),
+  );
+  const removed = disks.filter(({ memberId }) => views.some((view) => view.isRemoved(memberId)));
+  if (removed.length === 0) return false;
+  const kept = disks.filter((disk) => !removed.includes(disk));
+  // After separate recoveries, each disk has removed the others.
+  if (kept.length === 0) return false;
+  const knowing = views.filter((view) => removed.every(({ memberId }) => view.isRemoved(memberId)));
+  markLeaving(paths, state, removed, 'belongs to a member that was removed', notices);
+  if (knowing.length * 2 > voters.length) writeState(paths, state);
+  else await continueFrom(kept, record, notices);
+  return true;
+}
+
+function markLeaving(
+  paths: Paths,
+  state: ClusterState,
+  disks: readonly DiskSurvey[],
+  reason: string,
+  notices: Notices,
+): void {
+  for (const member of state.members) {
+    if (!disks.some(({ dataDir }) => dataDir === paths.dataDir(member.name))) continue;
+    const kept = moveToRemoved(paths, member.name);
+    notices.warn(`the data of ${member.name} ${reason}, and is kept in ${kept}`);
+    member.phase = 'leaving';
+  }
 }
 
 async function continueFrom(

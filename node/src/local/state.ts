@@ -169,7 +169,7 @@ export function replaceLost(paths: Paths, state: ClusterState): string[] {
       .join('');
     const rescue =
       remaining === ''
-        ? 'to restore the latest backup instead, add `bootstrap: { from: { destination: { kind: backup } } }` to cluster.yaml.'
+        ? 'to restore the latest backup instead, add `bootstrap: { from: { destination: { kind: backup } } }` to cluster.yaml, and remove its `standby` section if it has one.'
         : `you can also continue from the rest:\n  binnacle recover${remaining}`;
     throw new Problem(
       `${paths.root} is incomplete: ${directories} ${lost.length === 1 ? 'is' : 'are'} missing, and the cluster has no quorum without ` +
