@@ -78,7 +78,10 @@ export async function followAdvice(world: World, site: Site, text: string): Prom
     bootstrap === undefined &&
     site.role === 'primary'
   )
-    site.write({ bootstrap: { from: { destination: { kind: 'backup' } } } });
+    site.write({
+      bootstrap: { from: { destination: { kind: 'backup' } } },
+      ...(text.includes('remove its `standby` section') && { standby: undefined }),
+    });
   else if (text.includes('standby.from') && primary !== undefined && primary !== site)
     return refollow(site, {
       ...standby,

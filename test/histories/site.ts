@@ -122,7 +122,9 @@ export abstract class Site implements AsyncDisposable {
 
   /** Replaces top-level keys, and does not wait for the result. */
   write(changes: Partial<Settings>): void {
-    this.settings = { ...this.settings, ...changes };
+    // The two sources of data exclude each other.
+    const replaced = changes.standby?.from && { bootstrap: undefined };
+    this.settings = { ...this.settings, ...replaced, ...changes };
     this.earlierSettings.push(this.settings);
     this.deploy();
   }

@@ -3,6 +3,7 @@
 import { X509Certificate, randomUUID } from 'node:crypto';
 import { highestRevision, isOwnedBy, surveyMembers } from '../../backup/index.ts';
 import { issuedRevisions } from '../../backup/issued-revisions.ts';
+import { parseInstallation } from '../../base/index.ts';
 import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
 import { KubernetesApi, readClientState } from '../../kubernetes/index.ts';
 import { readPemFileSync } from '../../platform/user-files.ts';
@@ -80,20 +81,21 @@ export async function restoreOverCluster(
       space,
       empty: rescue && lost && { rescue, lost },
     };
-    const edit = (database: string) =>
-      editDatabase(database, {
-        newest: target.restoresAuth ? undefined : last.accounts,
-        recorded,
-        running: current,
-        wasAuthEnabled: hasAuth || last.wasAuthEnabled,
-        disablesAuth: target.disablesAuth,
-        rootPassword: lost && target.rootPassword,
-        hasClients: kit?.clients !== undefined,
-        ledger: access.stateDir === undefined ? undefined : readClientState(access.stateDir).ledger,
-        login: access.login,
-        certificateUser: certificateUserOf(target),
-        saltSeed: randomUUID(),
-      });
+    const epoch = lost === undefined ? await epochOf(access) : 0;
+    const restoredAccess = {
+      newest: target.restoresAuth ? undefined : last.accounts,
+      recorded,
+      running: current,
+      wasAuthEnabled: hasAuth || last.wasAuthEnabled,
+      disablesAuth: target.disablesAuth,
+      rootPassword: lost && target.rootPassword,
+      hasClients: kit?.clients !== undefined,
+      ledger: access.stateDir === undefined ? undefined : readClientState(access.stateDir).ledger,
+      login: access.login,
+      certificateUser: certificateUserOf(target),
+      saltSeed: randomUUID(),
+    };
+    const edit = (database: string) => editDatabase(database, restoredAccess, epoch);
     return await withSnapshotFile(source, point, edit, (built) =>
       planAndRestore({ ...restore, point: warned }, cluster, built),
     );
@@ -211,4 +213,11 @@ function certificateUserOf({ access: { tls, login }, kit }: InPlaceTarget): stri
   if (!logsIn || tls?.client.certFile === undefined) return undefined;
   const certificate = new X509Certificate(readPemFileSync(tls.client.certFile, 'certificate'));
   return certificate.toLegacyObject().subject.CN?.toString();
+}
+
+/** 0 for a cluster that is too damaged to tell, which must still be restorable. */
+async function epochOf(access: ClusterAccess): Promise<number> {
+  using client = openClient(access);
+  const origin = await client.archive.origin({}).catch(() => undefined);
+  return parseInstallation(origin?.installation ?? '')?.epoch ?? 0;
 }

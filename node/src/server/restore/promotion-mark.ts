@@ -11,6 +11,8 @@ import type { Backend, Bucket } from '../../storage/index.ts';
 const KEY = utf8FromText('binnaclePromotion');
 /** The ID of the promotion whose revision marker is known to be in the index checkpoint. */
 const INDEXED_KEY = utf8FromText('binnaclePromotionIndexed');
+/** The epoch of the cluster that this data was restored over. */
+const EPOCH_KEY = utf8FromText('binnacleEpoch');
 
 /** The last promotion of this data. */
 export function promotionIn(meta: Bucket): PromotionMark | undefined {
@@ -27,8 +29,16 @@ interface Installed {
 /** An installation that starts on promoted data, as after a reinstallation, continues its epochs. */
 export function installationOf({ installation, state }: Installed): Installation | undefined {
   if (installation === undefined) return undefined;
-  const epoch = promotionIn(state.backend.bucket('meta'))?.epoch ?? 0;
+  const epoch = epochIn(state.backend.bucket('meta'));
   return { id: installation.id, epoch: Math.max(installation.epoch, epoch) };
+}
+
+const epochIn = (meta: Bucket): number =>
+  Math.max(promotionIn(meta)?.epoch ?? 0, Number(textFromUtf8(meta.get(EPOCH_KEY) ?? EMPTY_BYTES)));
+
+/** Such an installation has its epoch only in the data, which a restore replaces. */
+export function keepEpoch(meta: Bucket, epoch: number): void {
+  if (epoch > epochIn(meta)) meta.put(EPOCH_KEY, utf8FromText(String(epoch)));
 }
 
 export function setPromotion(meta: Bucket, promotion: PromotionMark): void {
