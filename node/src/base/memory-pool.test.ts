@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { MemoryPool } from './memory-pool.ts';
+import { MemoryPool, freeIdleBlocks } from './memory-pool.ts';
 import { Slab } from './slab.ts';
 import { FakeClock } from './testing/fake-clock.ts';
 
@@ -86,4 +86,13 @@ test('a slab reuses memory only if it has a pool', () => {
 test('a piece never spans its whole buffer, which the page cache relies on to decide what to copy', () => {
   for (const piece of setUp(2 * MIB).take(3))
     expect(piece.buffer.byteLength).toBeGreaterThan(piece.length);
+});
+
+test('a process that is short of memory frees unused blocks at once, and no others', () => {
+  const pool = new MemoryPool(new FakeClock(), MIB);
+  const pieces = Array.from({ length: 50 }, () => pool.take());
+  for (const piece of pieces.slice(0, -1)) pool.release(piece);
+  freeIdleBlocks();
+  expect([0, 10, 49].map((at) => pieces[at]!.length)).toEqual([MIB, 0, MIB]);
+  pool.close();
 });

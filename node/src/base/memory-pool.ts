@@ -3,7 +3,7 @@
 // every 30 MB allocated. Without the pool, a 100 kB put uses 40% more CPU and a list of 50,000 keys
 // 60% more.
 import { present } from './assert.ts';
-import { freeBuffer } from './bytes.ts';
+import { freeBuffer, reportAllocation } from './bytes.ts';
 import type { Clock, Timer } from './world.ts';
 
 /** Size of the first block, which is never freed. */
@@ -27,6 +27,14 @@ interface Block {
 }
 
 const isFree = (block: Block): boolean => block.free.length === block.pieceCount;
+
+/** The pools that may have an unused block. */
+const waitingPools = new Set<MemoryPool>();
+
+/** For a process that is short of memory, and cannot wait until they have been idle. */
+export function freeIdleBlocks(): void {
+  for (const pool of waitingPools) pool.freeBlocks(() => true);
+}
 
 export class MemoryPool {
   readonly pieceBytes: number;
@@ -63,12 +71,22 @@ export class MemoryPool {
    */
   close(): void {
     this.timer?.cancel();
+    waitingPools.delete(this);
+  }
+
+  /** Frees the unused blocks that `isDue` accepts, except for the first. */
+  freeBlocks(isDue: (block: Block) => boolean): void {
+    for (const block of [...this.blocks.values()].slice(1).filter(isFree).filter(isDue)) {
+      this.blocks.delete(block.buffer);
+      freeBuffer(block.buffer);
+    }
   }
 
   private blockWithFreePiece(): Block {
     for (const block of this.blocks.values()) if (block.free.length > 0) return block;
     const { pieceBytes } = this;
     const pieceCount = Math.ceil((this.blocks.size === 0 ? KEPT_BYTES : BLOCK_BYTES) / pieceBytes);
+    reportAllocation(pieceCount * pieceBytes);
     const buffer = new ArrayBuffer(pieceCount * pieceBytes);
     const block: Block = { buffer, pieceCount, free: [], wasUsed: true };
     for (let at = pieceCount - 1; at >= 0; at--)
@@ -78,17 +96,17 @@ export class MemoryPool {
   }
 
   private freeIdleLater(): void {
-    this.timer ??= this.clock.after(IDLE_MS, () => {
+    if (this.timer !== undefined) return;
+    waitingPools.add(this);
+    this.timer = this.clock.after(IDLE_MS, () => {
       this.timer = undefined;
-      for (const block of [...this.blocks.values()].slice(1).filter(isFree)) {
-        if (block.wasUsed) {
-          block.wasUsed = false;
-          this.freeIdleLater();
-        } else {
-          this.blocks.delete(block.buffer);
-          freeBuffer(block.buffer);
-        }
-      }
+      waitingPools.delete(this);
+      this.freeBlocks((block) => {
+        if (!block.wasUsed) return true;
+        block.wasUsed = false;
+        this.freeIdleLater();
+        return false;
+      });
     });
   }
 }

@@ -87,7 +87,11 @@ export class WatchHub implements WatcherGroups {
 
   /** The memory of the watchers, and of the events that are being collected for them. */
   get heldBytes(): number {
-    return this.budget.used + this.memory.heldBytes + this.behind.heldBytes;
+    return this.budget.used + this.batchBytes;
+  }
+
+  get batchBytes(): number {
+    return this.memory.heldBytes + this.behind.heldBytes;
   }
 
   get streamCount(): number {

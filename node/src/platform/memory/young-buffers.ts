@@ -7,11 +7,16 @@
 // Near the memory limit, the collection is a full one. The buffers of a large response are old once
 // it is sent, and the budget gives their memory to the next response before V8 would free them.
 // glibc then keeps what was freed, which neither the heap nor a larger buffer can reuse.
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { observeAllocations } from '../../base/bytes.ts';
-import { mallocTrim } from './idle-memory.ts';
+import { freeIdleBlocks } from '../../base/memory-pool.ts';
 import { memoryLimits } from './memory-limits.ts';
+import {
+  FULL_PAUSE_FACTOR,
+  bufferBytes,
+  collectYoung,
+  prepareToReclaim,
+  reclaim,
+} from './resident-memory.ts';
 
 /** Reading the heap's statistics for every buffer would cost too much. */
 const CHECK_BYTES = 2 * 1024 * 1024;
@@ -22,8 +27,6 @@ const CHECK_BYTES = 2 * 1024 * 1024;
 const GROWTH_BYTES = 12 * 1024 * 1024;
 /** V8 alone lets about this much garbage pile up. */
 const NEAR_LIMIT_BYTES = 128 * 1024 * 1024;
-/** Full collections pause the member for at most a fifth of the time. */
-const FULL_PAUSE_FACTOR = 4;
 
 export interface BufferHeap {
   /** The memory of all buffers that have not been freed. */
@@ -47,9 +50,9 @@ export function youngBufferCollector(heap: BufferHeap): (bytes: number) => void 
     uncheckedBytes = 0;
     // The next check would come too late for a buffer of this size.
     if (bytes >= GROWTH_BYTES && heap.isNearLimit(bytes)) return heap.collectAll();
-    const bufferBytes = heap.bufferBytes();
-    lowestBytes = Math.min(lowestBytes, bufferBytes);
-    if (bufferBytes - lowestBytes < GROWTH_BYTES) return;
+    const heldBytes = heap.bufferBytes();
+    lowestBytes = Math.min(lowestBytes, heldBytes);
+    if (heldBytes - lowestBytes < GROWTH_BYTES) return;
     const startMs = heap.monotonicMs();
     if (startMs >= nextFullMs && heap.isNearLimit(bytes)) {
       heap.collectAll();
@@ -61,38 +64,22 @@ export function youngBufferCollector(heap: BufferHeap): (bytes: number) => void 
   };
 }
 
-type Collect = (options?: { type: 'minor' }) => void;
-
 export function collectYoungBuffers(): void {
-  let collect: Collect | undefined;
   const { totalBytes } = memoryLimits();
-  const bufferBytes = (): number => getHeapStatistics().external_memory;
-  const collectYoung = (): void => (collect ??= exposedCollect())({ type: 'minor' });
-  let trim: (() => void) | undefined;
-  void mallocTrim().then(
-    (found) => (trim = found),
-    () => {},
-  );
+  void prepareToReclaim();
   observeAllocations(
     youngBufferCollector({
       bufferBytes,
       collectYoung,
-      collectAll: () => {
-        // A heap that is full of keys takes long to mark, and has few buffers to free.
-        if (bufferBytes() > totalBytes / 8) (collect ??= exposedCollect())();
-        // This also waits for the thread that frees the buffers.
-        collectYoung();
-        trim?.();
+      // A heap that is full of keys takes long to mark, and has few buffers to free.
+      collectAll: () => reclaim(bufferBytes() > totalBytes / 8),
+      isNearLimit(addedBytes) {
+        const isNear = () => process.memoryUsage.rss() + addedBytes > totalBytes - NEAR_LIMIT_BYTES;
+        if (!isNear()) return false;
+        freeIdleBlocks();
+        return isNear();
       },
-      isNearLimit: (addedBytes) =>
-        process.memoryUsage.rss() + addedBytes > totalBytes - NEAR_LIMIT_BYTES,
       monotonicMs: () => performance.now(),
     }),
   );
-}
-
-/** The flag defines `gc` only in contexts that are created afterwards. */
-function exposedCollect(): Collect {
-  setFlagsFromString('--expose-gc');
-  return runInNewContext('gc') as Collect; // V8's gc extension
 }

@@ -32,7 +32,7 @@ let member: Member;
 let logged: string[];
 afterEach(() => member.stop(false));
 
-async function start(heapBytes: number, totalBytes: number): Promise<void> {
+async function start(heapBytes: number, totalBytes: number, hasRoom = () => true) {
   logged = [];
   const note = (message: string): void => void logged.push(message);
   const logger: Logger = { ...SILENT_LOGGER, info: note, warn: note, error: note };
@@ -40,7 +40,12 @@ async function start(heapBytes: number, totalBytes: number): Promise<void> {
   const nothing = (): void => {};
   ({ member } = await openMember({
     config: buildConfig(new Map([['data-dir', '/data']])),
-    world: { ...realWorld(), disk: new MemoryDisk(), memory: { heapBytes, totalBytes } },
+    world: {
+      ...realWorld(),
+      disk: new MemoryDisk(),
+      memory: { heapBytes, totalBytes },
+      resident: { hasRoom },
+    },
     logger,
     end: { onFatal: (error) => expect.unreachable(String(error)), onRemoved: nothing },
     calls: new PeerCalls({ request: unused, dialUrls: (urls) => urls, close: nothing }, 5_000),
@@ -224,4 +229,10 @@ test('a member that fills up with writes from other members raises NOSPACE', asy
   expect(await isRaised()).toBe(false);
   await member.propose(puts('b', 500));
   expect(await isRaised()).toBe(true);
+});
+
+test('a large result is rejected if the process has no room for it, whatever the data needs', async () => {
+  await start(Infinity, Infinity, () => false);
+  expect(() => member.admitResult({ heapBytes: 0, bufferBytes: 9 * MIB })).toThrow(TOO_LARGE);
+  expect(() => member.admitResult({ heapBytes: 0, bufferBytes: 8 * MIB })).not.toThrow();
 });

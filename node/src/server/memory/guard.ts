@@ -14,6 +14,7 @@ import {
   sizeText,
   type CallContext,
   type MemoryLimits,
+  type World,
 } from '../../base/index.ts';
 import type { LeaseTable } from '../../lease/index.ts';
 import type { MvccStore } from '../../storage/index.ts';
@@ -39,13 +40,17 @@ const MAX_RESULT_BYTES = 2 ** 32;
 export class MemoryGuard {
   readonly budget: MemoryBudget;
   rejectedRequests = 0;
+  /** What calls and batches of events hold at the moment. */
+  returnedBytes = (): number => 0;
   private readonly state: GuardedState;
+  private readonly resident: World['resident'];
   /** The number of unapplied proposals at the last update, and the memory that they will need. */
   private pendingCount = 0;
   private pendingKeyBytes = 0;
 
-  constructor(limits: MemoryLimits | undefined, state: GuardedState) {
+  constructor(limits: MemoryLimits | undefined, state: GuardedState, resident?: World['resident']) {
     this.budget = new MemoryBudget(limits ?? UNLIMITED, state);
+    this.resident = resident;
     this.state = state;
   }
 
@@ -89,8 +94,14 @@ export class MemoryGuard {
     return this.fits(size) && !call?.backpressure?.reserve((size.heapBytes + size.bufferBytes) / 2);
   }
 
+  /** Both the estimate of the data and the real size of the process must leave this much. */
+  hasRoom(heapBytes: number, bufferBytes: number): boolean {
+    if (!this.budget.fits(heapBytes, bufferBytes)) return false;
+    return this.resident?.hasRoom(heapBytes + bufferBytes, this.returnedBytes()) ?? true;
+  }
+
   private fits({ heapBytes, bufferBytes }: ResultSize): boolean {
-    return this.budget.fits(heapBytes, bufferBytes) && bufferBytes < MAX_RESULT_BYTES;
+    return this.hasRoom(heapBytes, bufferBytes) && bufferBytes < MAX_RESULT_BYTES;
   }
 
   /** It is not known which proposals were applied, so each is assumed to be of average size. */

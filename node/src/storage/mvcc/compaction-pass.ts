@@ -31,6 +31,8 @@ export class CompactionPass {
   private readonly end: Uint8Array;
   /** Where to continue in the index; undefined once it is compacted. */
   private fromKey: string | undefined = '';
+  /** The second pass over the index has begun, which frees the pages of its records. */
+  private isPacking = false;
   private from: Uint8Array = revisionBytes(0, 0);
   /** A slice stops here, because the pages after it are not in memory yet. */
   private prefetchedEnd: Uint8Array | undefined;
@@ -78,8 +80,15 @@ export class CompactionPass {
   /** Returns whether the whole index is compacted. */
   private compactIndex(endMs: number): boolean {
     const add = (main: number, sub: number): void => this.garbage.add(main, sub);
+    const { index } = this.state;
     while (this.fromKey !== undefined) {
-      this.fromKey = this.state.index.compactLeaf(this.fromKey, this.revision, add);
+      this.fromKey = this.isPacking
+        ? index.packLeaf(this.fromKey)
+        : index.compactLeaf(this.fromKey, this.revision, add);
+      if (this.fromKey === undefined && !this.isPacking && index.pool.isSparse) {
+        this.isPacking = true;
+        this.fromKey = '';
+      }
       if (this.clock.monotonicMs() >= endMs) return false;
     }
     return true;

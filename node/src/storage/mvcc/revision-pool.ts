@@ -7,7 +7,10 @@
 // gives the key's total size. The newest revision always has the same record number (the key's
 // slot), and `older` links to the previous one. A tombstone's version is the negated number of
 // revisions in the generation it ends.
-import { assert } from '../../base/index.ts';
+//
+// A page is freed with its last record. After a large compaction, the remaining records are moved to
+// the first pages.
+import { assert, freeBuffer } from '../../base/index.ts';
 
 const PAGE_SHIFT = 14;
 const PAGE_RECORDS = 1 << PAGE_SHIFT;
@@ -22,12 +25,34 @@ const MAX_RECORDS = 0xffff_ffff;
 /** The null record, which ends a chain. */
 export const NO_RECORD = 0;
 
+/** Packing visits every record, so it must free at least half of the pages, and this many. */
+const WORTHWHILE_PAGES = 8;
+const FREED = { floats: new Float64Array(0), words: new Uint32Array(0) };
+
 export class RevisionPool {
-  private readonly floats: Float64Array[] = [];
+  private readonly floats: Float64Array<ArrayBuffer>[] = [];
   private readonly words: Uint32Array[] = [];
-  private next = 1;
-  private free = NO_RECORD;
+  /** The records in use in each page. */
+  private readonly counts: number[] = [];
+  /** The first free record of each page. Its `older` is the next, or 0 for the one after it. */
+  private readonly free: number[] = [];
+  /** All earlier pages are full. */
+  private open = 0;
+  private pages = 0;
   private used = 0;
+
+  constructor() {
+    this.addPage(0);
+    this.counts[0] = this.free[0] = NO_RECORD + 1;
+  }
+
+  get sizeBytes(): number {
+    return this.pages * PAGE_RECORDS * FLOATS * 8;
+  }
+
+  get isSparse(): boolean {
+    return this.pages >= 2 * this.neededPages + WORTHWHILE_PAGES;
+  }
 
   /** Records in use. */
   get size(): number {
@@ -42,13 +67,13 @@ export class RevisionPool {
     older: number,
     bytes = 0,
   ): number {
-    let record = this.free;
-    if (record !== NO_RECORD) this.free = this.olderOf(record);
-    else {
-      record = this.next++;
-      assert(record < MAX_RECORDS, 'revision records fit into 32 bits');
-      if (record >>> PAGE_SHIFT >= this.floats.length) this.addPage();
-    }
+    const { counts, free } = this;
+    while (counts[this.open] === PAGE_RECORDS) this.open++;
+    const page = this.open;
+    if (!counts[page]) this.addPage(page);
+    const record = free[page]!;
+    free[page] = this.olderOf(record) || record + 1;
+    counts[page]!++;
     this.used++;
     this.set(record, main, sub, created, version, older);
     this.setBytes(record, bytes);
@@ -57,8 +82,19 @@ export class RevisionPool {
 
   release(record: number): void {
     this.used--;
-    this.setOlder(record, this.free);
-    this.free = record;
+    const page = record >>> PAGE_SHIFT;
+    this.setOlder(record, this.free[page]!);
+    this.free[page] = record;
+    this.open = Math.min(this.open, page);
+    if (--this.counts[page]! === 0) this.freePage(page);
+  }
+
+  /** Moves the records of a chain to the first pages. Returns the new number of `slot`. */
+  pack(slot: number): number {
+    const packed = this.packOne(slot);
+    for (let record = packed; record !== NO_RECORD; record = this.olderOf(record))
+      this.setOlder(record, this.packOne(this.olderOf(record)));
+    return packed;
   }
 
   /** Sets every field except `bytes`. */
@@ -135,9 +171,32 @@ export class RevisionPool {
     return this.versionOf(record) < 0;
   }
 
-  private addPage(): void {
-    const floats = new Float64Array(PAGE_RECORDS * FLOATS);
-    this.floats.push(floats);
-    this.words.push(new Uint32Array(floats.buffer));
+  /** These have a free record. */
+  private get neededPages(): number {
+    return Math.floor((this.used + 1) / PAGE_RECORDS) + 1;
+  }
+
+  private packOne(record: number): number {
+    if (record >>> PAGE_SHIFT < this.neededPages) return record;
+    const moved = this.copy(record);
+    this.release(record);
+    return moved;
+  }
+
+  private addPage(page: number): void {
+    assert((page + 1) * PAGE_RECORDS <= MAX_RECORDS, 'revision records fit into 32 bits');
+    const buffer = new ArrayBuffer(PAGE_RECORDS * FLOATS * 8);
+    this.floats[page] = new Float64Array(buffer);
+    this.words[page] = new Uint32Array(buffer);
+    this.counts[page] = 0;
+    this.free[page] = page * PAGE_RECORDS;
+    this.pages++;
+  }
+
+  private freePage(page: number): void {
+    freeBuffer(this.floats[page]!.buffer);
+    this.floats[page] = FREED.floats;
+    this.words[page] = FREED.words;
+    this.pages--;
   }
 }
