@@ -17,7 +17,7 @@ export async function createFreeSpaceCheck(disk: Disk, directory: string): Promi
   return async (bytes) => {
     const leftBytes = await availableBytes();
     if (leftBytes - bytes >= sparedBytes) return;
-    const reason = `not enough disk space: ${sizeText(leftBytes)} free, part of which the running member needs. Free up space, or stop the member first`;
+    const reason = `not enough disk space in ${directory} to write ${sizeText(bytes)}: ${sizeText(leftBytes)} free, part of which the running member needs. Free up space, or stop the member first`;
     throw Object.assign(new Error(reason), { code: 'ENOSPC' });
   };
 }

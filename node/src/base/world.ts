@@ -105,6 +105,14 @@ export interface MemoryLimits {
   readonly totalBytes: number;
 }
 
+export interface ResidentMemory {
+  /**
+   * Whether the process can allocate `bytes`, if necessary after it has freed its garbage.
+   * @param returnedBytes the part of its memory that running calls will return
+   */
+  hasRoom(bytes: number, returnedBytes: number): boolean;
+}
+
 /** A member's external dependencies. */
 export interface World {
   readonly clock: Clock;
@@ -112,4 +120,5 @@ export interface World {
   readonly disk: Disk;
   /** Undefined if memory is unlimited. */
   readonly memory?: MemoryLimits;
+  readonly resident?: ResidentMemory;
 }

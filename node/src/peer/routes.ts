@@ -56,7 +56,7 @@ export class Routes {
       this.raftRoute(packets, (request, from) =>
         this.receive(request, from, (body, messages) => new MessageDecoder().push(body, messages)),
       ),
-      this.raftRoute(snapshot, (...args) => this.receiveSnapshot(...args)),
+      this.raftRoute(snapshot, (request, from) => this.receiveSnapshot(request, from)),
       [clock.path, (_request, response) => this.sendTime(response)],
       ...Object.entries(context.routes ?? {}),
     ];
@@ -149,11 +149,7 @@ export class Routes {
     handlers.process(messages, from, 'post');
   }
 
-  private async receiveSnapshot(
-    request: IncomingMessage,
-    from: MemberId,
-    response: ServerResponse,
-  ) {
+  private async receiveSnapshot(request: IncomingMessage, from: MemberId) {
     const { context } = this;
     if (this.snapshots >= MAX_INCOMING_SNAPSHOTS)
       throw new Rejection(503, 'too many snapshots are being received');
@@ -177,8 +173,12 @@ export class Routes {
     } finally {
       this.snapshots--;
       body.close();
-      // After an early rejection the sender may still be writing.
-      if (!request.complete) response.once('finish', () => request.destroy());
+      // After an early rejection the sender may still be writing. Closing at once would reset the
+      // connection before it has read the reason.
+      if (!request.complete) {
+        const timer = context.clock.after(context.linkTimeoutMs, () => request.destroy());
+        request.socket.once('close', () => timer.cancel());
+      }
     }
   }
 

@@ -6,6 +6,7 @@ import type { Disk, DiskFile, OpenMode, World } from '../base/world.ts';
 import { lockDatabase } from './database-lock.ts';
 import { lockFile } from './file-lock.ts';
 import { memoryLimits } from './memory/memory-limits.ts';
+import { residentMemory } from './memory/resident-memory.ts';
 import { openFile } from './open-file.ts';
 import { realClock, realRandom } from './real-clock.ts';
 import { RealFile } from './real-file.ts';
@@ -121,7 +122,9 @@ export class RealDisk implements Disk {
 }
 
 export function realWorld(): World {
-  return { clock: realClock, random: realRandom, disk: new RealDisk(), memory: memoryLimits() };
+  const memory = memoryLimits();
+  const resident = residentMemory(memory.totalBytes);
+  return { clock: realClock, random: realRandom, disk: new RealDisk(), memory, resident };
 }
 
 /** Makes a directory's entries durable. */
@@ -131,5 +134,14 @@ export async function syncDirectory(path: string): Promise<void> {
     await directory.sync();
   } finally {
     await directory.close();
+  }
+}
+
+/** For a temporary copy, which is of no use after a crash. */
+export class UnsyncedDisk extends RealDisk {
+  override async open(path: string, mode: OpenMode): Promise<DiskFile> {
+    const file = await super.open(path, mode);
+    file.datasync = () => Promise.resolve();
+    return file;
   }
 }

@@ -129,12 +129,12 @@ export class Member implements MemberApi {
     this.state = state;
     this.maxRequestBytes = config.maxRequestBytes;
     this.maxTxnOps = config.maxTxnOps;
-    this.memory = new MemoryGuard(world.memory, state);
+    this.memory = new MemoryGuard(world.memory, state, world.resident);
     this.hub = new WatchHub(state.store, {
       clock,
       logger,
       maxHeldBytes: resourceShares(world.memory).watcherBytes,
-      fitsInMemory: (heapBytes, bufferBytes) => this.memory.budget.fits(heapBytes, bufferBytes),
+      fitsInMemory: (heapBytes, bufferBytes) => this.memory.hasRoom(heapBytes, bufferBytes),
     });
     this.leaderWatch = new LeaderWatch(clock, config.electionTimeoutMs);
     const replica = newReplica(deps, {

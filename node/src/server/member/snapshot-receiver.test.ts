@@ -20,7 +20,7 @@ async function afterFailure() {
   vi.spyOn(disk, 'open').mockRejectedValueOnce(new Error('EROFS'));
   await expect(receiver.receive(40, chunks)).rejects.toThrow('EROFS');
   expect(receiver.failure).toMatch(/^EROFS \(\/snap\/0+28\.snap\.db\)/);
-  return { receiver, state, database };
+  return { receiver, state, database, disk, backend };
 }
 
 test('a failure is reported until a snapshot is stored', async () => {
@@ -43,4 +43,25 @@ test('a transfer that breaks off neither is a failure nor ends one', async () =>
   }
   await expect(receiver.receive(41, interrupted())).rejects.toThrow('unexpected EOF');
   expect(receiver.failure).toContain('EROFS');
+});
+
+test('a snapshot that cannot fit is rejected after its first block, and leaves no file', async () => {
+  const { receiver, disk, backend } = await afterFailure();
+  backend.createBucket('key');
+  for (let i = 0; i < 10; i++)
+    backend.bucket('key').put(Uint8Array.of(i), new Uint8Array(1_000_000));
+  await backend.commitNow();
+  Object.assign(disk, { availableBytes: async () => 5_000_000 });
+  let sentBytes = 0;
+  async function* counted(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of (await backend.snapshot()).read(65_536)) {
+      sentBytes += chunk.length;
+      yield chunk;
+    }
+  }
+  await expect(receiver.receive(41, counted())).rejects.toThrow(
+    /0+29\.snap\.db\); the snapshot has 10 MB, and 5(\.0)? MB are free/,
+  );
+  expect(sentBytes).toBeLessThan(2_000_000);
+  expect(await disk.list('/snap')).toEqual(['db']);
 });

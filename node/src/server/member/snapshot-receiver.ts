@@ -26,18 +26,25 @@ export class SnapshotReceiver {
 
   /**
    * @returns the size in bytes
-   * @throws Error, such as BackendCorruptError, and keeps nothing
+   * @throws Error, and keeps nothing
    */
   async receive(index: number, database: AsyncIterable<Uint8Array>): Promise<number> {
     const file = new ReceivedFile(this.deps.world);
+    const freeBytes = (await this.freeBytes()) ?? Infinity;
     let isInterrupted = false;
     async function* chunks(): AsyncGenerator<Uint8Array> {
       try {
-        yield* database;
+        for await (const chunk of database) {
+          // The size is known after the first block. A full disk would also stop the log.
+          if ((file.sizeBytes ?? 0) > freeBytes) break;
+          yield chunk;
+        }
       } catch (error) {
         isInterrupted = true;
         throw error;
       }
+      if ((file.sizeBytes ?? 0) > freeBytes)
+        throw Object.assign(new Error('ENOSPC: not enough disk space'), { code: 'ENOSPC' });
     }
     try {
       const sizeBytes = await this.deps.files.saveDatabase(index, chunks(), file);
@@ -45,18 +52,24 @@ export class SnapshotReceiver {
       return sizeBytes;
     } catch (error) {
       // A transfer that breaks off, as after an election, shows nothing about this member.
-      if (!isInterrupted) this.failed = { index, cause: await this.causeOf(error, index, file) };
-      throw error;
+      if (isInterrupted) throw error;
+      this.failed = { index, cause: await this.causeOf(error, index, file) };
+      // The leader logs this message.
+      throw new Error(this.failed.cause, { cause: error });
     }
   }
 
+  private async freeBytes(): Promise<number | undefined> {
+    const { world, paths } = this.deps;
+    return world.disk.availableBytes?.(paths.snapDir).catch(() => undefined);
+  }
+
   private async causeOf(error: unknown, index: number, { sizeBytes }: ReceivedFile) {
-    const { world, paths, files } = this.deps;
-    const freeBytes = await world.disk.availableBytes?.(paths.snapDir).catch(() => undefined);
+    const freeBytes = await this.freeBytes();
     const sizes = [
       ...(sizeBytes === undefined ? [] : [`the snapshot has ${sizeText(sizeBytes)}`]),
       ...(freeBytes === undefined ? [] : [`${sizeText(freeBytes)} are free`]),
     ].join(', and ');
-    return `${messageOf(error)} (${files.databasePath(index)})${sizes && `; ${sizes}`}`;
+    return `${messageOf(error)} (${this.deps.files.databasePath(index)})${sizes && `; ${sizes}`}`;
   }
 }

@@ -10,6 +10,7 @@ import { Message, Snapshot, type ConfState } from '../../wire/gen/raft.ts';
 import type { Snapshot as SnapshotRecord } from '../../wire/gen/record.ts';
 import type { DataPaths, ServerConfig } from '../../server-flags/index.ts';
 import type { CatchUp } from './catch-up.ts';
+import { SnapshotBackoff } from './snapshot-backoff.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 import type { StateMachine } from './state-machine.ts';
 
@@ -68,6 +69,7 @@ export class Snapshots {
   isInstalling = false;
   readonly receiver: SnapshotReceiver;
   private readonly deps: SnapshotsDeps;
+  private readonly backoff: SnapshotBackoff;
   private savedIndex: number;
   private savedBytes = 0;
   private saving = false;
@@ -82,6 +84,7 @@ export class Snapshots {
   constructor(deps: SnapshotsDeps, savedIndex: number) {
     this.deps = deps;
     this.receiver = new SnapshotReceiver(deps);
+    this.backoff = new SnapshotBackoff(deps.world.clock);
     this.savedIndex = savedIndex;
   }
 
@@ -177,8 +180,13 @@ export class Snapshots {
 
   /** Sends this member's database for raft's MsgSnap. */
   send(message: Message): void {
-    const index = message.snapshot?.metadata?.index ?? 0;
-    void this.deps.catchUp.whileSending(message.to, index, this.tryTransfer(message));
+    const { to, snapshot } = message;
+    // Raft must not be called while it hands over its messages.
+    if (!this.backoff.allows(to))
+      return void Promise.resolve().then(() => this.deps.reportFailure(to));
+    const arrived = this.tryTransfer(message);
+    void arrived.then((isSent) => this.backoff.record(to, isSent));
+    void this.deps.catchUp.whileSending(to, snapshot?.metadata?.index ?? 0, arrived);
   }
 
   private async tryTransfer(message: Message): Promise<boolean> {

@@ -131,7 +131,9 @@ test('a torn tail of any length is backed up and repaired, keeping all complete 
       expect(again.entries.at(-1)).toEqual(entry(expected + 1, 100));
       const isAtBoundary = length === end || offsets.includes(length);
       if (fill === 'cut' && !isAtBoundary)
-        expect(torn.contentOf(`${FIRST}.broken`)).toEqual(content.slice(0, length));
+        expect(torn.contentOf(`${FIRST}.broken`)).toEqual(
+          content.slice(0, length).fill(0, 0, offsets[whole]),
+        );
     }
   }
 });

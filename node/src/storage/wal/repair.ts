@@ -1,11 +1,16 @@
 // Prepares the tail of a WAL for appending.
+import { sizeText } from '../../base/humanize.ts';
 import type { Logger } from '../../base/logger.ts';
+import { messageOf } from '../../base/thrown.ts';
 import type { Disk, DiskFile } from '../../base/world.ts';
 import { isZero } from './torn.ts';
 
 const COPY_BYTES = 1024 * 1024;
 
-/** Truncates the torn write at `position`, after saving a copy of the segment as `.broken`. */
+/**
+ * Truncates the torn write at `position`, after saving it in a sparse file `.broken`, at the same
+ * offset. A full disk often causes the torn write, and has no space for a copy of the whole segment.
+ */
 export async function cutTornTail(
   disk: Disk,
   directory: string,
@@ -17,7 +22,7 @@ export async function cutTornTail(
   logger.info('repairing', { path, position });
   const file = await disk.open(path, 'readWrite');
   try {
-    await copyFile(disk, file, `${path}.broken`);
+    await saveTail(disk, file, position, `${path}.broken`);
     await disk.syncDirectory(directory);
     await file.truncate(position);
     await file.datasync();
@@ -27,21 +32,35 @@ export async function cutTornTail(
   logger.info('repaired', { path, error: 'unexpected EOF' });
 }
 
-async function copyFile(disk: Disk, source: DiskFile, path: string): Promise<void> {
+async function saveTail(disk: Disk, source: DiskFile, from: number, path: string): Promise<void> {
+  const pieces = await writtenPieces(source, from);
   const target = await disk.open(path, 'create');
   try {
     await target.truncate(0);
-    const size = source.size();
-    for (let position = 0; position < size;) {
-      const piece = new Uint8Array(Math.min(COPY_BYTES, size - position));
-      await source.readAtAsync(piece, position);
-      await target.writeAt(piece, position);
-      position += piece.length;
-    }
+    for (const [position, piece] of pieces) await target.writeAt(piece, position);
+    await target.truncate(source.size());
     await target.datasync();
-  } finally {
     await target.close();
+  } catch (cause) {
+    await Promise.allSettled([target.close()]);
+    await Promise.allSettled([disk.remove(path)]);
+    const size = sizeText(pieces.reduce((sum, [, piece]) => sum + piece.length, 0));
+    throw new Error(
+      `cannot save the interrupted write in ${path}, which needs ${size}: ${messageOf(cause)}`,
+      { cause },
+    );
   }
+}
+
+/** The pieces after `from` that are not all zeros, by their position. */
+async function writtenPieces(file: DiskFile, from: number): Promise<[number, Uint8Array][]> {
+  const pieces: [number, Uint8Array][] = [];
+  for (let position = from; position < file.size(); position += COPY_BYTES) {
+    const piece = new Uint8Array(Math.min(COPY_BYTES, file.size() - position));
+    await file.readAtAsync(piece, position);
+    if (!isZero(piece, 0, piece.length)) pieces.push([position, piece]);
+  }
+  return pieces;
 }
 
 /**

@@ -149,7 +149,7 @@ export class Wal {
 
   /**
    * Opens the WAL and reads everything after the snapshot. A torn write at the end is logged and
-   * truncated, and a copy of the segment is kept as `.broken`.
+   * moved to a file `.broken`.
    * @throws WalCorruptError if the WAL is corrupt
    * @throws WalMismatchError if segments are missing or the snapshot is not recorded
    */
