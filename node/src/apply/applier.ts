@@ -244,7 +244,7 @@ export class Applier {
 
   private revoke(id: LeaseId, caller: Identity): Applied {
     const { auth, leases } = this.deps;
-    checkLeaseKeys(auth, leases, caller, id, 'write');
+    checkLeaseKeys(auth, leases, caller, id);
     leases.revoke(id);
     return { response: LeaseRevokeResponse.create({ header: this.header() }) };
   }

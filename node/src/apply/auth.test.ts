@@ -132,3 +132,19 @@ test('a token contains the index of the previous entry', () => {
   const { response } = applier.apply({ authenticate: { ...authenticate, name: 'carol' } });
   expect(response).toMatchObject({ token: 'letters.41' });
 });
+
+test('a lease with many keys needs the current permissions for all of them, each time', () => {
+  const { auth } = applier;
+  const perm = { permType: PermissionType.WRITE, key: text('k'), rangeEnd: text('l') };
+  auth.apply({ authRoleGrantPermission: { name: 'hers', perm } });
+  const attach = (user: string, key: string, lease = 1n) => as(user, put(key, { lease }));
+  for (let i = 0; i < 100; i++) expect(attach('alice', `k${i}`)).toBe('ok');
+  attach('root', 'x');
+  expect(attach('alice', 'a')).toBe('PermissionDenied');
+  attach('root', 'x', 0n);
+  expect(attach('alice', 'a')).toBe('ok');
+  const header = { id: 0n, username: 'alice', authRevision: auth.revision - 1 };
+  expect(applier.outcome({ leaseRevoke: { id: 1n }, header })).toBe('AuthOldRevision');
+  auth.apply({ authRoleRevokePermission: { role: 'hers', ...perm } });
+  expect(attach('alice', 'a')).toBe('PermissionDenied');
+});

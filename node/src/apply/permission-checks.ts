@@ -16,23 +16,28 @@ export function checkOperations(
     const { key, rangeEnd, stores, prevKv } = operation;
     auth.checkRange(caller, isWrite(operation) ? 'write' : 'read', key, rangeEnd);
     // A user who cannot revoke a lease must not attach more keys to it.
-    if (stores !== undefined) checkLeaseKeys(auth, leases, caller, stores.lease, 'write');
+    if (stores !== undefined) checkLeaseKeys(auth, leases, caller, stores.lease);
     if (prevKv === true) auth.checkRange(caller, 'read', key, rangeEnd);
   }
 }
 
 /**
- * Requires permission for every key that is attached to a lease. A lease that does not exist needs
- * none.
+ * Requires permission to write every key that is attached to a lease. A lease that does not exist
+ * needs none.
  */
 export function checkLeaseKeys(
   auth: AuthStore,
   leases: LeaseView,
   caller: Identity,
   id: LeaseId,
-  access: AccessKind,
 ): void {
-  checkKeys(auth, caller, leases.lookup(id)?.keys ?? [], access);
+  const lease = leases.lookup(id);
+  if (lease === undefined || lease.keyCount === 0 || auth.isRoot(caller)) return;
+  // The result must not depend on which keys this member has checked before.
+  auth.checkCurrent(caller);
+  lease.checkNewKeys(caller.username, auth.revision, (keys) =>
+    checkKeys(auth, caller, keys, 'write'),
+  );
 }
 
 /** @param keys as latin1 */

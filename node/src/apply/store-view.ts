@@ -1,5 +1,6 @@
 // The interfaces that the apply module needs from mvcc, the backend and the lease table.
 import type { LeaseId } from '../base/index.ts';
+import type { Lease } from '../lease/index.ts';
 import type { RangeOptions, RangeResult, RecordBucket } from '../storage/index.ts';
 
 /**
@@ -53,7 +54,7 @@ export interface Store extends ReadView {
 
 export interface LeaseView {
   /** Returns a lease with its attached keys, as latin1. */
-  lookup(id: LeaseId): { readonly keys: Iterable<string>; readonly keyCount: number } | undefined;
+  lookup(id: LeaseId): Pick<Lease, 'keys' | 'keyCount' | 'checkNewKeys'> | undefined;
 }
 
 export interface BackendView {

@@ -112,16 +112,16 @@ export class AuthStore {
   }
 
   /** @throws EtcdError UserEmpty, AuthOldRevision, PermissionDenied */
-  checkRange(
-    { username, authRevision }: Identity,
-    access: AccessKind,
-    key: Uint8Array,
-    rangeEnd: Uint8Array,
-  ): void {
+  checkRange(caller: Identity, access: AccessKind, key: Uint8Array, rangeEnd: Uint8Array): void {
     if (!this.isEnabled) return;
+    this.checkCurrent(caller);
+    if (!this.may(caller.username, access, key, rangeEnd)) throw new EtcdError('PermissionDenied');
+  }
+
+  /** @throws EtcdError UserEmpty, AuthOldRevision */
+  checkCurrent({ authRevision }: Identity): void {
     if (authRevision === 0) throw new EtcdError('UserEmpty');
     if (authRevision < this.revision) throw new EtcdError('AuthOldRevision');
-    if (!this.may(username, access, key, rangeEnd)) throw new EtcdError('PermissionDenied');
   }
 
   mayRead(username: string, key: Uint8Array, rangeEnd: Uint8Array): boolean {

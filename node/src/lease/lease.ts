@@ -1,6 +1,7 @@
 // A member's in-memory state for one lease.
 import type { LeaseId } from '../base/ids.ts';
 import { LargeSet } from '../base/large-collections.ts';
+import { CheckedKeys, MANY_KEYS } from './checked-keys.ts';
 
 const NO_KEYS: readonly string[] = [];
 
@@ -25,6 +26,7 @@ export class Lease {
   heapIndex = -1;
   /** Attached keys as latin1. Allocated when the first key is attached. */
   private keySet: LargeSet<string> | undefined = undefined;
+  private checked: CheckedKeys | undefined = undefined;
 
   constructor(id: LeaseId, ttlSeconds: number, remainingTtlSeconds: number) {
     this.id = id;
@@ -40,10 +42,26 @@ export class Lease {
   attach(key: string): void {
     this.keySet ??= new LargeSet();
     this.keySet.add(key);
+    this.checked?.attach(key);
+    this.boundChecked();
   }
 
   detach(key: string): void {
     this.keySet?.delete(key);
+    this.boundChecked();
+  }
+
+  /**
+   * Calls `check` with the keys that `user` has not passed it with yet.
+   * @param check throws, and depends only on the user and `authRevision`
+   */
+  checkNewKeys(user: string, authRevision: number, check: (keys: Iterable<string>) => void): void {
+    const { keySet } = this;
+    if (keySet === undefined || keySet.size < MANY_KEYS) return check(this.keys);
+    if (this.checked?.authRevision !== authRevision) this.checked = new CheckedKeys(authRevision);
+    check(this.checked.attachedSince(user)?.filter((key) => keySet.has(key)) ?? keySet);
+    this.checked.pass(user);
+    this.boundChecked();
   }
 
   get keyCount(): number {
@@ -59,5 +77,11 @@ export class Lease {
   sortedKeys(): string[] {
     // Latin1 strings sort by UTF-16 code unit, which equals the byte value.
     return this.keySet === undefined ? [] : [...this.keySet].sort();
+  }
+
+  /** Starting over checks all keys, which the changes since the last start have paid for. */
+  private boundChecked(): void {
+    if (this.checked !== undefined && this.checked.size > this.keyCount / 4)
+      this.checked = undefined;
   }
 }

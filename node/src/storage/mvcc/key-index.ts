@@ -2,6 +2,7 @@
 // records, and finds a key's version at a given main revision. An etcd generation corresponds to a
 // run of records that ends in a tombstone.
 import { assert } from '../../base/index.ts';
+import { ChainSearch } from './chain-search.ts';
 import { newSize, type StoredSize, type Leaf } from './leaf-sums.ts';
 import { lowerBound, MAX_KEYS, OrderedKeys } from './ordered-keys.ts';
 import { NO_RECORD, RevisionPool } from './revision-pool.ts';
@@ -22,6 +23,7 @@ const PIECE_BYTES = 1024 * 1024;
 
 export class KeyIndex {
   readonly pool = new RevisionPool();
+  private readonly search = new ChainSearch(this.pool);
   private readonly ordered = new OrderedKeys({
     isLive: (slot) => !this.pool.isTombstone(slot),
     liveBytes: (slot) => this.liveBytesOf(slot),
@@ -131,6 +133,7 @@ export class KeyIndex {
       else left++;
     }
     if (newest === before) return left;
+    this.search.forget(before);
     if (isKnown) ordered.leaf.slots[ordered.at] = newest;
     else ordered.insert(key, newest);
     const wasLive = before !== NO_RECORD && !pool.isTombstone(before) ? 1 : 0;
@@ -150,7 +153,7 @@ export class KeyIndex {
       for (; at < keys.length; at++) {
         const key = keys[at]!;
         if (to !== NO_BOUND && key >= to) return;
-        const record = this.latestAsOf(slots[at]!, main);
+        const record = this.search.latestAsOf(slots[at]!, main);
         if (record === NO_RECORD || this.pool.isTombstone(record)) continue;
         if (!visitKey(key, record)) return;
       }
@@ -180,7 +183,7 @@ export class KeyIndex {
       const isLast = to !== NO_BOUND && last !== undefined && last >= to;
       const end = isLast ? lowerBound(keys, to) : keys.length;
       for (; at < end; at++) {
-        const record = this.latestAsOf(slots[at]!, main);
+        const record = this.search.latestAsOf(slots[at]!, main);
         if (record === NO_RECORD || pool.isTombstone(record)) continue;
         mains.push(pool.mainOf(record));
         subs.push(pool.subOf(record));
@@ -277,7 +280,7 @@ export class KeyIndex {
    * tombstone is kept only if it is at `main`, because a watcher starting there must see it.
    */
   keeps(key: string, main: number, revisionMain: number, revisionSub: number): boolean {
-    const record = this.latestAsOf(this.newest(key), main);
+    const record = this.search.latestAsOf(this.newest(key), main);
     if (!this.isRecordOf(record, revisionMain, revisionSub)) return false;
     return revisionMain === main || !this.pool.isTombstone(record);
   }
@@ -301,6 +304,7 @@ export class KeyIndex {
       record = pool.olderOf(record);
     }
     if (record === NO_RECORD) return NO_RECORD;
+    this.search.forget(slot);
     const stays = !pool.isTombstone(record) || pool.mainOf(record) === main;
     this.forgetBytes(slot, stays ? pool.olderOf(record) : record);
     this.releaseFrom(pool.olderOf(record), onRemoved);
@@ -324,6 +328,18 @@ export class KeyIndex {
     });
     for (const key of withHistory) this.compact(key, main, onRemoved);
     return next;
+  }
+
+  /** Like `compactLeaf`, but moves the keys' records to the first pages of the pool. */
+  packLeaf(from: string): string | undefined {
+    const { ordered } = this;
+    ordered.seek(from);
+    const { keys, slots } = ordered.leaf;
+    for (let { at } = ordered; at < keys.length; at++) {
+      this.search.forget(slots[at]!);
+      slots[at] = this.pool.pack(slots[at]!);
+    }
+    return ordered.leaves[ordered.position + 1]?.keys[0];
   }
 
   /**
@@ -365,23 +381,15 @@ export class KeyIndex {
   private countIn(leaf: Leaf, lo: number, hi: number, main: number): number {
     let total = 0;
     for (let i = lo; i < hi; i++) {
-      const record = this.latestAsOf(leaf.slots[i]!, main);
+      const record = this.search.latestAsOf(leaf.slots[i]!, main);
       if (record !== NO_RECORD && !this.pool.isTombstone(record)) total++;
     }
     return total;
   }
 
   private liveAsOf(slot: number, main: number): number {
-    const record = this.latestAsOf(slot, main);
+    const record = this.search.latestAsOf(slot, main);
     return record !== NO_RECORD && this.pool.isTombstone(record) ? NO_RECORD : record;
-  }
-
-  /** The newest record in the chain at or before `main`. */
-  private latestAsOf(slot: number, main: number): number {
-    const pool = this.pool;
-    let record = slot;
-    while (record !== NO_RECORD && pool.mainOf(record) > main) record = pool.olderOf(record);
-    return record;
   }
 
   /** Inserts the key at the last seek position and returns its slot. */
