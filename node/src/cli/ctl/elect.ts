@@ -37,8 +37,12 @@ async function elect([name, proposal]: readonly string[], flags: Flags): Promise
       return leadership.resign();
     }
     try {
-      for await (const leader of election.observe({ signal })) {
-        const { header } = await client.range(leader.key, { countOnly: true });
+      for await (const leader of election.observe({ signal, timeoutMs: Infinity })) {
+        const { header } = await client.range(leader.key, {
+          countOnly: true,
+          signal,
+          timeoutMs: Infinity,
+        });
         showRange(flags, RangeResponse.create({ header, kvs: [leader] }));
       }
       throw new Error('the watch of the election was closed; run the command again');

@@ -1,11 +1,13 @@
 // Copies keys, and then their changes, from one cluster to another.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isEtcdError, keyAfter, latin1FromBytes, messageOf } from '../../base/index.ts';
+import { GrpcStatus, isEtcdError, keyAfter, latin1FromBytes, messageOf } from '../../base/index.ts';
+import { statusOf } from '../../client/errors.ts';
 import { op, prefixEnd, type Client, type KeyValue, type WatchEvent } from '../../client/index.ts';
 import { LIMITS_PREFIX, retryDelayMs } from '../../policy/limits/limit.ts';
 
 /** Number of keys per batch in the initial copy. */
 const PAGE_KEYS = 100;
+const OUTAGE_PAUSE_MS = 500;
 
 /** Returns the name of a key at the destination. */
 export type Rename = (key: Uint8Array) => Uint8Array;
@@ -29,8 +31,11 @@ interface Change {
 export class Mirror {
   /** Number of keys and changes copied so far. */
   copied = 0;
+  /** Everything before this revision is at the destination. Undefined during the first copy. */
+  nextRevision: number | undefined;
   readonly #options: MirrorOptions;
   #skipsLimits = false;
+  #isWaiting = false;
 
   constructor(options: MirrorOptions) {
     this.#options = options;
@@ -39,12 +44,12 @@ export class Mirror {
   /** Copies the existing keys. Returns the revision at which it read them. */
   async copy(prefix: string): Promise<number> {
     const { source, signal } = this.#options;
-    const { revision } = await this.#withinRate(() =>
-      source.range(prefix, { prefix: true, countOnly: true }),
+    const { revision } = await this.#persist(() =>
+      source.range(prefix, { prefix: true, countOnly: true, signal, timeoutMs: Infinity }),
     );
-    const options = { prefix: true, revision, pageSize: PAGE_KEYS, signal };
+    const options = { prefix: true, revision, pageSize: PAGE_KEYS, signal, timeoutMs: Infinity };
     let last: Uint8Array | undefined;
-    await this.#withinRate(async () => {
+    await this.#persist(async () => {
       const remaining =
         last === undefined
           ? source.getAll(prefix, options)
@@ -68,17 +73,21 @@ export class Mirror {
   /** Copies changes until interrupted, with one transaction per revision. */
   async follow(prefix: string, startRevision: number): Promise<void> {
     const { source, signal, maxOps } = this.#options;
+    this.nextRevision = startRevision;
     for await (const { events } of source.watch(prefix, { prefix: true, startRevision, signal })) {
       let together: WatchEvent[] = [];
       for (const event of events) {
         const isNext = together[0] && together[0].kv.modRevision !== event.kv.modRevision;
         if (isNext || together.length === maxOps) {
           await this.#copyEvents(together);
+          this.nextRevision = event.kv.modRevision;
           together = [];
         }
         together.push(event);
       }
-      if (together.length > 0) await this.#copyEvents(together);
+      if (together.length === 0) continue;
+      await this.#copyEvents(together);
+      this.nextRevision = together[0]!.kv.modRevision + 1;
     }
   }
 
@@ -102,13 +111,13 @@ export class Mirror {
     const operations = changes.map(({ key, value }) =>
       value === undefined ? op.delete(key) : op.put(key, value),
     );
-    const { destination, warn } = this.#options;
+    const { destination, warn, signal } = this.#options;
     try {
-      await this.#withinRate(() =>
+      await this.#persist(() =>
         destination
           .txn()
           .thenDo(...operations)
-          .commit(),
+          .commit({ signal }),
       );
       this.copied += changes.length;
     } catch (error) {
@@ -122,18 +131,33 @@ export class Mirror {
     }
   }
 
-  /** A rate-limited request was not executed, so it is safe to retry. */
-  async #withinRate<Result>(request: () => Promise<Result>): Promise<Result> {
+  /**
+   * Waits out rate limits and outages. A write with an unknown outcome is repeated before any
+   * later one is sent, which gives the same values.
+   */
+  async #persist<Result>(request: () => Promise<Result>): Promise<Result> {
+    const { signal, warn } = this.#options;
     for (;;) {
       try {
-        return await request();
+        const result = await request();
+        this.#isWaiting = false;
+        return result;
       } catch (error) {
         const delayMs = retryDelayMs(messageOf(error));
-        if (delayMs === undefined) throw error;
-        await sleep(delayMs, undefined, { signal: this.#options.signal });
+        if (delayMs === undefined) {
+          if (signal.aborted || !isOutage(error)) throw error;
+          if (!this.#isWaiting) warn(`retrying until the cluster responds: ${messageOf(error)}`);
+          this.#isWaiting = true;
+        }
+        await sleep(delayMs ?? OUTAGE_PAUSE_MS, undefined, { signal });
       }
     }
   }
 }
+
+const isOutage = (error: unknown): boolean =>
+  statusOf(error) === GrpcStatus.Unavailable ||
+  statusOf(error) === GrpcStatus.DeadlineExceeded ||
+  isEtcdError(error, 'RequestTooManyRequests');
 
 const isLimit = ({ key }: Change): boolean => latin1FromBytes(key).startsWith(LIMITS_PREFIX);

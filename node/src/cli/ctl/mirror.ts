@@ -7,6 +7,7 @@ import { passwordLogin } from '../../terminal/login.ts';
 import { print } from './format.ts';
 import { stopRequest } from './interruption.ts';
 import { Mirror, type Rename } from './mirror-copy.ts';
+import { isNotConnected } from './reachable.ts';
 import { limitsOf, tlsFiles, withClient } from './session.ts';
 
 const PROGRESS_INTERVAL_MS = 30_000;
@@ -55,6 +56,10 @@ async function makeMirror(args: readonly string[], flags: Flags): Promise<void> 
   using destination = new Client(await destinationOptions(flags, endpoint));
   const maxOps = flags.number('max-txn-ops');
   const warn = (text: string): void => void process.stderr.write(`Warning: ${text}\n`);
+  // Only an outage after the start is waited out. One before it may be a mistyped address.
+  await destination.cluster.list({ serializable: true }).catch((error: unknown) => {
+    if (isNotConnected(error)) throw error;
+  });
   await withClient(flags, async (source) => {
     const mirror = new Mirror({ source, destination, rename, maxOps, signal, warn });
     const timer = setInterval(() => print(`${mirror.copied}\n`), PROGRESS_INTERVAL_MS);
@@ -66,8 +71,18 @@ async function makeMirror(args: readonly string[], flags: Flags): Promise<void> 
       if (!signal.aborted) throw error;
     } finally {
       clearInterval(timer);
+      printResume(mirror);
     }
   });
+}
+
+/** A new first copy would not delete what the source has deleted meanwhile. */
+function printResume({ nextRevision }: Mirror): void {
+  process.stderr.write(
+    nextRevision === undefined
+      ? 'The first copy is incomplete. Delete its keys at the destination before you start again.\n'
+      : `To resume, run the same command with --rev=${nextRevision}, before the source compacts that revision.\n`,
+  );
 }
 
 function renaming(flags: Flags): Rename {

@@ -31,11 +31,13 @@ export function withTenure(
   return withClient(flags, async (client) => {
     const session = await client.session(ttl > 0 ? { ttl } : {});
     const hold: Tenure['hold'] = async (key, what) => {
-      const response = RangeResponse.create(await client.range(key));
+      const held = AbortSignal.any([signal, session.signal]);
+      const found = await client.range(key, { signal: held, timeoutMs: Infinity });
+      const response = RangeResponse.create(found);
       if (what === 'the lock' && response.kvs.length === 0)
         throw new Error(`lost ${what}, because the key ${key} was deleted`);
       showRange(flags, response);
-      await aborted(AbortSignal.any([signal, session.signal]));
+      await aborted(held);
       if (session.signal.aborted) throw new Error(`lost ${what}, because the session expired`);
     };
     try {
