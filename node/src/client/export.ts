@@ -31,10 +31,15 @@ export async function* exportLines(
   for await (const kv of keys) yield lineOf(kv);
 }
 
-export function lineOf(
-  kv: Pick<KeyValue, 'key' | 'value' | 'createRevision' | 'modRevision' | 'version' | 'lease'>,
-): string {
-  const line = {
+type Exported = Pick<
+  KeyValue,
+  'key' | 'value' | 'createRevision' | 'modRevision' | 'version' | 'lease'
+>;
+
+export const lineOf = (kv: Exported): string => `${printable(JSON.stringify(fieldsOf(kv)))}\n`;
+
+export function fieldsOf(kv: Exported): Record<string, string | number> {
+  return {
     ...field('key', kv.key),
     ...field('value', kv.value),
     createRevision: kv.createRevision,
@@ -42,7 +47,6 @@ export function lineOf(
     version: kv.version,
     ...(kv.lease === 0n ? {} : { lease: BigInt.asUintN(64, kv.lease).toString(16) }),
   };
-  return `${printable(JSON.stringify(line))}\n`;
 }
 
 function field(name: string, bytes: Uint8Array): Record<string, string> {

@@ -4,7 +4,7 @@ import { messageOf } from '../base/thrown.ts';
 import { statusOf } from '../client/errors.ts';
 
 const FORMATS =
-  'Import the output of `binnacle backup export` or `etcdctl get -w json`, or one line of JSON per key, such as {"key": "greeting", "value": "hello"}.';
+  'Import the output of `binnacle backup export` or `etcdctl get -w json`, a JSON or YAML map of keys to values, or one line of JSON per key, such as {"key": "greeting", "value": "hello"}.';
 
 /** The message and the advice are whole sentences. */
 export class ImportError extends Error {

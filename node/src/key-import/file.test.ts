@@ -135,7 +135,7 @@ test.each<[string, RegExp]>([
   [`${etcdctlLine(A)}\n${etcdctlLine(ROUNDED)}`, /^Line 2 .*rounded/],
   [response([ROUNDED]).replace(/\d{20}/, (id) => String(Number(id))), /rounded/],
   [etcdctlLine({ ...A, lease: 2n ** 63n }), /not a 64-bit integer/],
-  ['{"key":"YQ==","mod_revision":2,"lease":"10"}', /not a 64-bit integer/],
+  ['{"key":"YQ==","mod_revision":2,"lease":"a0"}', /not a 64-bit integer/],
   ['{"key":"/a","mod_revision":2,"value":"YQ=="}', /invalid Base64 in "key"/],
   ['{"key":"YQ==","mod_revision":2,"value":null}', /no "value" string/],
   ['{"key":"YQ==","mod_revision":2,"modRevision":2}', /unknown field "modRevision"/],
@@ -157,4 +157,38 @@ test.each<[string, RegExp]>([
 
 test('UTF-16 without a byte order mark is named', async () => {
   await expect(read([Buffer.from(response([A]), 'utf16le')])).rejects.toThrow('UTF-16 without');
+});
+
+test.each([
+  ['{"a": "1", "b/c": "x\\n"}', [keyOf('a', '1'), keyOf('b/c', 'x\n')]],
+  ['{\n  "a": 1.10,\n  "b": true\n}\n', [keyOf('a', '1.10'), keyOf('b', 'true')]],
+  ['# settings\na: 010\nb: no\nc: ""\n', [keyOf('a', '010'), keyOf('b', 'no'), keyOf('c', '')]],
+  ['---\n/app/a: |\n  one\n  two\n', [keyOf('/app/a', 'one\ntwo\n')]],
+  ['[]\n', []],
+  ['{"header":{"cluster_id":"14841639068965178418","revision":"4"}}', []],
+  [
+    '{"header":{},"kvs":[{"key":"bG9jaw==","create_revision":"2","value":"eA==","lease":"7587900056291535875"}],"count":"1"}',
+    [LEASED],
+  ],
+])('%j is read in every encoding', async (text, keys) => {
+  for (const encode of [ENCODINGS[0]!, ...ENCODINGS.slice(3, 5)])
+    expect(await read(chunksOf(encode(text), 3))).toEqual(keys);
+});
+
+test.each([
+  ['', /input is empty/],
+  ['\ufeff \r\n', /input is empty/],
+  ['Error: context deadline exceeded\n', /or an error message/],
+  ['{"code":16,"message":"etcdserver: invalid auth token"}', /unknown field "code"/],
+  ['{"Key":"a","Value":"b"}', /unknown field "Key"/],
+  ['{"name":"a","text":"b"}\n{"name":"c","text":"d"}', /Line 1 .* unknown field "name"/],
+  ['key: a\nvalue: b\n', /could also be one record/],
+  ['{"a": {"b": "c"}}', /no text for "a"/],
+  ['a: 1\nb:\n', /Line 2 .* no text for "b"/],
+  ['a: 1\nb: [2]\n', /Line 2 .* no text for "b"/],
+  ['a: 1\na: 2\n', /Line 2 .* "a" twice/],
+  ['a: !!binary AA==\n', /no text for "a"/],
+  ['a: 1\n---\nb: 2\n', /second YAML document/],
+])('%j is rejected', async (text, cause) => {
+  await expect(read(text)).rejects.toThrow(cause);
 });

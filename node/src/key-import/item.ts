@@ -96,8 +96,10 @@ function exportedLease({ place, fields }: JsonObject): bigint {
 function etcdctlLease({ place, fields }: JsonObject): bigint {
   if (!fields.has('lease')) return 0n;
   const lease = fields.get('lease');
-  if (lease instanceof JsonNumber && /^-?\d{1,19}$/.test(lease.text)) {
-    const id = BigInt(lease.text);
+  // The JSON gateway writes 64-bit integers as strings.
+  const text = lease instanceof JsonNumber ? lease.text : lease;
+  if (typeof text === 'string' && /^-?\d{1,19}$/.test(text)) {
+    const id = BigInt(text);
     if (id === BigInt.asIntN(64, id)) return id;
   }
   throw invalidAt(

@@ -4,7 +4,6 @@ import { getManyValues, none } from 'stream-chain/defs.js';
 import { jsonParser, type Token } from 'stream-json/core/parser.js';
 import { WRONG_ENCODING } from '../base/misread.ts';
 import { printable } from '../base/printable.ts';
-import { LineError, linePartsOf } from '../platform/user-text.ts';
 import { invalidAt, type ImportError, type Place } from './errors.ts';
 
 /** A value of 10 MiB with every byte escaped still fits. */
@@ -47,21 +46,8 @@ interface OpenArray {
   length: number;
 }
 
-/**
- * Yields each top-level object, and each element of a top-level array or of "kvs".
- * @throws ImportError
- */
-export async function* objectsOf(file: Chunks): AsyncGenerator<JsonObject, void, void> {
-  const reader = new ObjectReader();
-  try {
-    for await (const part of linePartsOf(file)) for (const one of reader.read(part)) yield one;
-  } catch (error) {
-    throw error instanceof LineError ? invalidAt({ line: error.line }, error.message) : error;
-  }
-  reader.end();
-}
-
-class ObjectReader {
+/** Returns each top-level object, and each element of a top-level array or of "kvs". */
+export class ObjectReader {
   readonly #tokenize = jsonParser({
     jsonStreaming: true,
     streamValues: false,
