@@ -13,6 +13,7 @@ import {
   type RootLogger,
 } from '../platform/index.ts';
 import { startedAs } from '../platform/process/identity.ts';
+import { isReadOnlyCopy } from '../platform/process/owner.ts';
 import { raiseAtExit } from '../platform/process/signals.ts';
 import { PodMember } from '../pod/index.ts';
 import {
@@ -74,7 +75,9 @@ export async function runServer(
   });
   if (read === undefined) return;
   const { config, isCheck } = read;
-  const logger = openLog(config);
+  const logger = isCheck
+    ? createLogger({ level: 'warn', outputs: ['stderr'], format: 'console' })
+    : openLog(config);
   if (emptyFile !== undefined) warnOfEmptyFile(logger, emptyFile);
   if (ignored.length > 0)
     logger.warn('ignored unknown or obsolete keys in the configuration file', {
@@ -92,6 +95,8 @@ export async function runServer(
   }
   for (const name of unknownVariables(environment))
     logger.warn('ignoring an unknown environment variable', { 'environment-variable': name });
+  if (config.inertFlags.length > 0)
+    logger.warn('ignoring flags that have no effect', { flags: config.inertFlags });
   if (isCheck) return exitAfterCheck(config, logger);
   tuneHeapGrowth();
   collectYoungBuffers();
@@ -173,7 +178,11 @@ async function startIn(
     if (rootPassword !== '') await applyRootPassword(member, rootPassword);
     return true;
   };
-  return startMember(config, logger, end, { discover, beforeServing });
+  return startMember(config, logger, end, {
+    discover,
+    beforeServing,
+    isReadOnly: isReadOnlyCopy(),
+  });
 }
 
 /** Returns undefined after printing the help or the version. */

@@ -13,7 +13,7 @@ import { parseGoYaml, type GoYaml } from './go-yaml.ts';
 
 const FORMER_BY_NAME = new Map(FORMER_FLAGS.map((flag) => [flag.name, flag]));
 
-const EMPTY_MEANS_DEFAULT = /-urls$|^cors$|^host-whitelist$/;
+const EMPTY_MEANS_DEFAULT = /-urls$|^cors$|^host-whitelist$|^initial-cluster-state$/;
 
 type Mapping = Readonly<Record<string, unknown>>;
 

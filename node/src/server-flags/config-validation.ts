@@ -64,8 +64,7 @@ function* addresses(config: ServerConfig, values: FlagValues): Iterable<string> 
 }
 
 function isBindable(url: string): boolean {
-  const { protocol, hostname } = new URL(url);
-  return protocol.startsWith('unix') || /^(localhost|[\d.]*|\[.*)$/.test(hostname);
+  return url.startsWith('unix') || /^(localhost|[\d.]*|\[.*)$/.test(new URL(url).hostname);
 }
 
 const MIN_HEARTBEATS_PER_ELECTION = 5;

@@ -7,8 +7,17 @@ import { integerOf } from './go-integer.ts';
 
 const URL_FORMS = 'http://HOST:PORT, https://HOST:PORT, or unix:// or unixs:// with a socket file';
 
+/**
+ * Undefined for other URLs. A script may name a socket after an IPv6 address, as in `unix://::1:0`,
+ * which Go accepts and `URL` does not.
+ */
+export const socketPathOf = (url: string): string | undefined =>
+  /^unixs?:(?:\/\/)?(.*)$/i.exec(url)?.[1];
+
 /** @throws ConfigError unless `url` has one of the forms that members listen on and advertise */
 export function checkUrl(flag: string, url: string): void {
+  // Only clients use such a socket, so nothing else parses its URL.
+  if (!/peer|cluster/.test(flag) && socketPathOf(url) !== undefined) return;
   const fault = faultOf(url);
   if (fault === undefined) return;
   throw new ConfigError(`--${flag}: ${JSON.stringify(url)} ${fault}; use ${URL_FORMS}`, flag);

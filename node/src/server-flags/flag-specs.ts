@@ -389,7 +389,7 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       'check-config',
       'bool',
       'false',
-      'Check the flags, certificates, token keys and audit policy, and exit instead of starting a member.',
+      'Run every check of a start that needs no data, free ports or peers, and exit. It changes nothing.',
     ],
     [
       'version',

@@ -16,6 +16,7 @@ export type { OnFormerFlag } from './former-flags.ts';
 export {
   allListenUrls,
   clientAddresses,
+  hostOf,
   isSecure,
   isSharedWithPlain,
   urlsForClients,
@@ -33,3 +34,4 @@ export {
 export { BINNACLE_VERSION, ETCD_VERSION, MIN_CLUSTER_VERSION } from './version.ts';
 export { buildConfig } from './build-config.ts';
 export { withoutSecrets } from './secret-flags.ts';
+export { socketPathOf } from './flag-reader.ts';

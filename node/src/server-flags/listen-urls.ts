@@ -1,5 +1,6 @@
 // The addresses that a member listens on.
 import type { ServerConfig } from './config.ts';
+import { socketPathOf } from './flag-reader.ts';
 
 /**
  * Returns one URL per client address. If `http://` and `https://` share a port, the secure URL is
@@ -17,10 +18,8 @@ export function isSharedWithPlain({ listenClientUrls }: ServerConfig, url: strin
   return listenClientUrls.some((other) => !isSecure(other) && hostOf(other) === hostOf(url));
 }
 
-const hostOf = (url: string): string => {
-  const { host, pathname } = new URL(url);
-  return `${host}${pathname}`;
-};
+/** `HOST:PORT`, or the path of a socket. */
+export const hostOf = (url: string): string => socketPathOf(url) ?? new URL(url).host;
 
 /** All URLs that use the client-facing certificates, including the metrics URLs. */
 export function urlsForClients(config: ServerConfig): readonly string[] {

@@ -1,23 +1,32 @@
-// `--check-config`: reads the files that a member needs to start, without using its data, its ports
-// or its peers.
-import { access, constants } from 'node:fs/promises';
+// `--check-config`: runs the checks of a start that need neither the member's data, nor its ports,
+// nor its peers. It changes nothing, because it may run as another user, next to a running member.
+import { access, constants, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { codeOf, messageOf, type Logger } from '../base/index.ts';
-import { realClock } from '../platform/index.ts';
-import { ConfigError, type ServerConfig } from '../server-flags/index.ts';
+import { codeOf, ifMissing, messageOf, type Logger } from '../base/index.ts';
+import { RealDisk, realClock } from '../platform/index.ts';
+import { logFilesOf } from '../platform/log/logger.ts';
+import { ConfigError, allListenUrls, dataPaths, type ServerConfig } from '../server-flags/index.ts';
+import { Wal } from '../storage/index.ts';
 import { openCertificates } from '../tls/index.ts';
+import { assertAdvertised, plannedCluster } from './data-dir/bootstrap-plan.ts';
+import { assertMayBootstrap } from './data-dir/open-data-dir.ts';
 import { signedTokensOf } from './member/client-identity.ts';
+import { assertAnnounceable } from './open-member.ts';
+import { assertListenable } from './ports/port-check.ts';
 
 /** @throws Error that names the flag or the file */
 export async function checkConfig(config: ServerConfig, logger: Logger): Promise<void> {
+  for (const path of logFilesOf(config.logOutputs))
+    await checkFile('log-outputs', path, config.logRotation !== undefined);
+  const { memberDir, walDir } = dataPaths(config);
+  await checkDirectory('data-dir', memberDir);
+  await checkDirectory('wal-dir', walDir);
+  await assertListenable(allListenUrls(config));
+  assertAnnounceable(config);
   signedTokensOf(config.authToken, realClock);
   await checkCertificates(config, logger);
-  if (config.audit === undefined) return;
-  const { policyFile, path } = config.audit;
-  if (path !== '-') await checkAuditDirectory(dirname(path));
-  if (policyFile === '') return;
-  const { PolicyFile } = await import('../policy/audit/policy-file.ts');
-  (await PolicyFile.open({ path: policyFile, clock: realClock, logger, onChange() {} })).close();
+  await checkAudit(config, logger);
+  if (!(await Wal.exists(new RealDisk(), walDir))) await checkFirstStart(config);
 }
 
 async function checkCertificates(config: ServerConfig, logger: Logger): Promise<void> {
@@ -30,12 +39,44 @@ async function checkCertificates(config: ServerConfig, logger: Logger): Promise<
   if (missing !== undefined) throw new ConfigError(`--tls-dir: cannot load ${missing}`);
 }
 
-/** The member creates missing directories, so the nearest one that exists must be writable. */
-async function checkAuditDirectory(directory: string): Promise<void> {
-  try {
-    await access(directory, constants.W_OK);
-  } catch (error) {
-    if (codeOf(error) === 'ENOENT') return checkAuditDirectory(dirname(directory));
-    throw new ConfigError(`--audit-log-path: cannot write to ${directory}: ${messageOf(error)}`);
-  }
+async function checkAudit({ audit }: ServerConfig, logger: Logger): Promise<void> {
+  if (audit === undefined) return;
+  const { policyFile, path } = audit;
+  if (path !== '-') await checkFile('audit-log-path', path, true);
+  if (policyFile === '') return;
+  const { PolicyFile } = await import('../policy/audit/policy-file.ts');
+  (await PolicyFile.open({ path: policyFile, clock: realClock, logger, onChange() {} })).close();
 }
+
+/** A member that has data ignores these settings. */
+async function checkFirstStart(config: ServerConfig): Promise<void> {
+  if (config.kubernetes !== undefined) return;
+  await assertMayBootstrap(new RealDisk(), config);
+  if (config.discovery !== undefined || config.discoverySrv !== '') return;
+  const { local } = plannedCluster(config, config.initialCluster);
+  if (config.initialClusterState === 'new')
+    await assertAdvertised(config, local, config.initialCluster);
+}
+
+async function checkFile(flag: string, path: string, createsDirectory: boolean): Promise<void> {
+  const found = await stat(path).catch(ifMissing).catch(cannotWrite(flag, path));
+  if (found?.isDirectory()) cannotWrite(flag, path)(new Error('it is a directory'));
+  if (found === undefined && createsDirectory) return checkDirectory(flag, dirname(path));
+  await access(found ? path : dirname(path), constants.W_OK).catch(cannotWrite(flag, path));
+}
+
+/** The member creates missing directories, so the nearest one that exists must be writable. */
+async function checkDirectory(flag: string, directory: string): Promise<void> {
+  // With the slash, a file fails too.
+  await access(`${directory}/`, constants.W_OK).catch((error: unknown) =>
+    codeOf(error) === 'ENOENT' && directory !== dirname(directory)
+      ? checkDirectory(flag, dirname(directory))
+      : cannotWrite(flag, directory)(error),
+  );
+}
+
+const cannotWrite =
+  (flag: string, path: string) =>
+  (error: unknown): never => {
+    throw new ConfigError(`--${flag}: cannot write to ${path}: ${messageOf(error)}`);
+  };

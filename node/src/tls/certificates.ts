@@ -71,7 +71,7 @@ async function openSide(
   }
   let { certFile, keyFile } = tls;
   if (certFile === '' && tls.auto && urls.some(isSecure)) {
-    const hosts = urls.map((url) => new URL(url).host);
+    const hosts = urls.flatMap((url) => URL.parse(url)?.host ?? []);
     const options = {
       hosts,
       validityYears: config.selfSignedCertValidityYears,

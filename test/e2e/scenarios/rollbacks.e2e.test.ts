@@ -69,8 +69,8 @@ scenario('deploy flags that lock clients out', { all: ['helm', 'pulumi'] }, asyn
   await deployFailing(db, hostname, /does not serve the release's credentials/, failures);
   await deployFailing(
     db,
-    withFlag(db, '--max-request-bytes=10'),
-    /max-request-bytes=10 is too small/,
+    withFlag(db, '--max-request-bytes=80'),
+    /max-request-bytes=80 is too small/,
     failures,
   );
   await restore(db, await backUp(db));

@@ -95,12 +95,19 @@ export function createLogger(options: LoggerOptions): RootLogger {
   return new ZapLogger(options);
 }
 
-function openSinks(outputs: readonly string[], rotation: LogRotation | undefined): Sink[] {
+/** @throws Error if, as in etcd, `default` is combined with other outputs */
+export const logFilesOf = (outputs: readonly string[]): string[] =>
+  destinationsOf(outputs).filter((one) => typeof one === 'string');
+
+function destinationsOf(outputs: readonly string[]): (number | string)[] {
   const names = outputs.length === 0 ? ['default'] : outputs;
   if (names.length > 1 && names.includes('default'))
     throw new Error('multi logoutput for "default" is not supported yet');
-  if (names.includes('/dev/null')) return [];
-  return [...new Set(names.map(destinationOf))].map((destination) => {
+  return names.includes('/dev/null') ? [] : [...new Set(names.map(destinationOf))];
+}
+
+function openSinks(outputs: readonly string[], rotation: LogRotation | undefined): Sink[] {
+  return destinationsOf(outputs).map((destination) => {
     if (rotation !== undefined && typeof destination === 'string')
       return new RotatingLog(destination, rotation);
     const descriptor = typeof destination === 'string' ? openSync(destination, 'a') : destination;

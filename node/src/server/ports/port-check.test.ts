@@ -34,7 +34,7 @@ test('a wildcard address conflicts with a specific one', async ({ skip }) => {
   const urls = [`http://0.0.0.0:${port}`, `http://127.0.0.1:${port}`];
   await expect(assertPortsFree(urls.slice(1))).rejects.toThrow('is already in use');
   await new Promise((resolve) => taken?.close(resolve));
-  await expect(assertPortsFree(urls)).rejects.toThrow('or by another listen URL');
+  await expect(assertPortsFree(urls)).rejects.toThrow('in use by another listen URL');
 });
 
 test('a connection during the check does not block it', async () => {
@@ -62,7 +62,7 @@ test('conflicting URLs are reported and leave nothing bound', async () => {
   const port = await takenPort();
   await new Promise((resolve) => taken?.close(resolve));
   const urls = [`http://localhost:${port}`, `http://127.0.0.1:${port}`];
-  await expect(assertPortsFree(urls)).rejects.toThrow('or by another listen URL');
+  await expect(assertPortsFree(urls)).rejects.toThrow('in use by another listen URL');
   await assertPortsFree(urls.slice(0, 1));
   await assertPortsFree(urls.slice(1));
 });
@@ -103,7 +103,7 @@ describe('a unix socket', () => {
     await expect(assertPortsFree([`unix://${path}`])).rejects.toThrow('is not a socket');
     expect(readFileSync(path, 'utf8')).toBe('user data');
     await expect(assertPortsFree([`unix://${directory}/none/socket`])).rejects.toThrow(
-      `no such file or directory, stat '${directory}/none'`,
+      `no such file or directory, access '${directory}/none'`,
     );
   });
 });

@@ -1,17 +1,44 @@
 // Resolves listen URLs and checks that they can be bound. A member whose ports are in use must fail
 // before it modifies its data directory, with an error that names the port.
+import { access, constants } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
+import { dirname } from 'node:path';
 import { listenAddress, type ListenAddress } from '../../peer/index.ts';
 import { removeDeadSocket } from './dead-socket.ts';
-import { ConfigError } from '../../server-flags/index.ts';
+import { ConfigError, socketPathOf } from '../../server-flags/index.ts';
 
 type BindTarget = { readonly socketPath: string } | ListenAddress;
 
 /** Rejects with the DNS error if the host cannot be resolved. */
 export async function bindTargetOf(url: string): Promise<BindTarget> {
-  const parsed = new URL(url);
-  if (parsed.protocol.startsWith('unix')) return { socketPath: `${parsed.host}${parsed.pathname}` };
-  return listenAddress(parsed);
+  const socketPath = socketPathOf(url);
+  return socketPath === undefined ? listenAddress(new URL(url)) : { socketPath };
+}
+
+/**
+ * Finds what would prevent listening even if no other process did. It takes none of the ports.
+ * @throws ConfigError that names the URL
+ */
+export async function assertListenable(urls: readonly string[]): Promise<void> {
+  const taken: BindTarget[] = [];
+  for (const url of urls) {
+    try {
+      const target = await bindTargetOf(url);
+      if (taken.some((other) => overlaps(target, other)))
+        throw new Error('the address is already in use by another listen URL; choose another one');
+      taken.push(target);
+      if ('socketPath' in target) await access(dirname(target.socketPath), constants.W_OK);
+      else await (await listenAt({ ...target, port: 0 }))[Symbol.asyncDispose]();
+    } catch (error) {
+      throw new ConfigError(`cannot listen on ${url}: ${reasonOf(error)}`);
+    }
+  }
+}
+
+function overlaps(a: BindTarget, b: BindTarget): boolean {
+  if ('socketPath' in a) return 'socketPath' in b && a.socketPath === b.socketPath;
+  if ('socketPath' in b || a.port === 0 || a.port !== b.port) return false;
+  return a.host === b.host || a.host === undefined || b.host === undefined;
 }
 
 /**
@@ -19,31 +46,23 @@ export async function bindTargetOf(url: string): Promise<BindTarget> {
  * @throws ConfigError that names the URL that cannot be bound
  */
 export async function assertPortsFree(urls: readonly string[]): Promise<void> {
-  const servers: Server[] = [];
-  try {
-    // Keep all listeners open together, because `0.0.0.0` and `[::1]` on the same port can
-    // conflict.
-    for (const url of new Set(urls)) {
-      try {
-        const target = await bindTargetOf(url);
-        if ('socketPath' in target) await removeDeadSocket(target.socketPath);
-        else if (target.port === 0) continue;
-        servers.push(await listenAt(target));
-      } catch (error) {
-        throw new ConfigError(`cannot listen on ${url}: ${reasonOf(error, servers.length > 0)}`);
-      }
+  await assertListenable(urls);
+  for (const url of urls) {
+    try {
+      const target = await bindTargetOf(url);
+      if ('socketPath' in target) await removeDeadSocket(target.socketPath);
+      await (await listenAt(target))[Symbol.asyncDispose]();
+    } catch (error) {
+      throw new ConfigError(`cannot listen on ${url}: ${reasonOf(error)}`);
     }
-  } finally {
-    await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
   }
 }
 
-function reasonOf(error: unknown, hasOthers: boolean): string {
+function reasonOf(error: unknown): string {
   // The error type of node:net and node:dns.
   const { code, message } = error as NodeJS.ErrnoException;
   if (code !== 'EADDRINUSE') return message;
-  const self = hasOthers ? ' or by another listen URL' : '';
-  return `the address is already in use by another process${self}; stop that process or choose another URL`;
+  return 'the address is already in use by another process; stop that process or choose another URL';
 }
 
 function listenAt(target: BindTarget): Promise<Server> {
