@@ -134,7 +134,7 @@ async function authorizedRenew(
   call: CallContext,
 ): Promise<number> {
   const { access, leases } = member;
-  checkLeaseKeys(access.auth, leases, await access.requireUser(call), id, 'write');
+  checkLeaseKeys(access.auth, leases, await access.requireUser(call), id);
   return dependencies.renewLease(id, call);
 }
 

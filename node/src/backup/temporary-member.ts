@@ -10,8 +10,8 @@ import { AuthRecords } from '../auth/index.ts';
 import { type Logger, messageOf, SILENT_LOGGER, type World } from '../base/index.ts';
 import { Client, type TlsOptions } from '../client/index.ts';
 import { prolongLeases } from '../lease/index.ts';
-import { createLogger, realWorld } from '../platform/index.ts';
-import { TEMPORARY_DIRECTORY_VARIABLE } from '../platform/process/owner.ts';
+import { UnsyncedDisk, createLogger, realWorld } from '../platform/index.ts';
+import { TEMPORARY_MEMBER_VARIABLE } from '../platform/process/owner.ts';
 import { ensureSelfSigned } from '../pki/self-signed.ts';
 import {
   SnapshotError,
@@ -23,7 +23,7 @@ import {
 } from '../server/index.ts';
 import { Backend } from '../storage/index.ts';
 import { BackupError } from './errors.ts';
-import { withTemporaryDirectory } from './temporary-directory.ts';
+import { withTemporaryDirectory } from '../platform/temporary-directory.ts';
 import { unusedPorts } from '../platform/unused-ports.ts';
 
 const NAME = 'verify';
@@ -38,7 +38,13 @@ const QUOTA_BYTES = 1024 ** 4;
 export interface TemporaryMember {
   readonly client: Client;
   readonly endpoint: string;
+  readonly tls: OwnCertificate;
+  /** Rejects when the member exits. */
+  readonly failure: Promise<never>;
 }
+
+/** A snapshot, or a function that creates the database at a path. */
+type Content = SnapshotStream | ((path: string) => Promise<void>);
 
 /**
  * Runs `work` against a member restored from the snapshot, then stops the member and deletes its
@@ -46,8 +52,9 @@ export interface TemporaryMember {
  * @throws BackupError Damaged if the snapshot is not a valid database, or whatever `work` throws
  */
 export async function withTemporaryMember<T>(
-  snapshot: SnapshotStream,
+  content: Content,
   work: (member: TemporaryMember) => Promise<T>,
+  { isReadOnly = false } = {},
 ): Promise<T> {
   return withTemporaryDirectory('binnacle-verify-', async (directory) => {
     const tls = await ownCertificate(directory);
@@ -58,15 +65,17 @@ export async function withTemporaryMember<T>(
       const ports = { clientUrl, peerUrl };
       const dataDir = join(directory, 'data');
       // Only a port conflict is retried, and the snapshot can be read only once.
-      if (attempt === 1) await restore(snapshot, dataDir, peerUrl);
-      const running = await start(directory, dataDir, ports, tls);
+      if (attempt === 1) await restore(content, dataDir, peerUrl);
+      const running = await start(directory, dataDir, ports, tls, isReadOnly);
       if (running === undefined) {
         if (attempt < PORT_ATTEMPTS) continue;
         throw new BackupError('Member', 'no free port was found for the temporary member');
       }
       const client = new Client({ endpoints: [clientUrl], tls });
       try {
-        return await work({ client, endpoint: clientUrl });
+        const failure = failureOf(running, directory);
+        failure.catch(() => {}); // few callers wait for it
+        return await work({ client, endpoint: clientUrl, tls, failure });
       } finally {
         client.close();
         await end(running);
@@ -95,15 +104,16 @@ interface Ports {
   readonly peerUrl: string;
 }
 
-async function restore(snapshot: SnapshotStream, dataDir: string, peerUrl: string): Promise<void> {
-  const world = realWorld();
+async function restore(content: Content, dataDir: string, peerUrl: string): Promise<void> {
+  const world = { ...realWorld(), disk: new UnsyncedDisk() };
   const logger = createLogger({ level: 'warn', outputs: ['stderr'], format: 'console' });
   const paths = dataPaths({ dataDir, walDir: '' });
   const plan = { name: NAME, initialClusterToken: NAME, advertisePeerUrls: [peerUrl] };
   const cluster = plannedCluster(plan, `${NAME}=${peerUrl}`);
   await world.disk.makeDirectory(paths.snapDir);
   try {
-    await placeSnapshot(world, snapshot, paths.database);
+    if (typeof content === 'function') await content(paths.database);
+    else await placeSnapshot(world, content, paths.database);
     await writeRestoredMember({ world, logger }, paths, cluster, 0);
     await prepareStandalone(world, logger, paths.database);
   } catch (error) {
@@ -158,6 +168,7 @@ async function start(
   dataDir: string,
   ports: Ports,
   tls: OwnCertificate,
+  isReadOnly: boolean,
 ): Promise<ChildProcess | undefined> {
   const { clientUrl } = ports;
   const logFile = join(directory, 'log');
@@ -165,7 +176,10 @@ async function start(
   const flags = memberFlags(dataDir, ports, tls);
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1] ?? '', ...flags], {
     stdio: ['pipe', log, log],
-    env: { ...ownEnvironment(), [TEMPORARY_DIRECTORY_VARIABLE]: directory },
+    env: {
+      ...ownEnvironment(),
+      [TEMPORARY_MEMBER_VARIABLE]: isReadOnly ? 'read-only' : 'writable',
+    },
   });
   closeSync(log);
   const orphan = (): void => void child.kill('SIGKILL');
@@ -198,6 +212,15 @@ async function start(
     await end(child);
     throw error;
   }
+}
+
+async function failureOf(child: ChildProcess, directory: string): Promise<never> {
+  await once(child, 'exit');
+  const log = await readFile(join(directory, 'log'), 'utf8');
+  throw (
+    environmentFailure(child, log) ??
+    new BackupError('Member', `the temporary member has exited: ${lastLines(log)}`)
+  );
 }
 
 /**

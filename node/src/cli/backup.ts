@@ -1,22 +1,7 @@
 // `binnacle backup`: verified backups of a running cluster in a directory or a bucket.
-import {
-  DEFAULT_SETTINGS,
-  choose,
-  loadArchive,
-  ownedBy,
-  prune,
-  readKey,
-  startedAtMs,
-  verify,
-  type BackupSettings,
-  type Catalog,
-  type Manifest,
-  type Owner,
-} from '../backup/index.ts';
-import { Lineages } from '../backup/lineage.ts';
+import { DEFAULT_SETTINGS, prune, type BackupSettings } from '../backup/index.ts';
 import { whyNotDelete } from '../backup/same-place.ts';
 import { sizeText } from '../base/index.ts';
-import { SOURCE_CLUSTER, archiveSource, sourceOwnerOf } from './backup/archive-flags.ts';
 import { CHANGES_FLAGS, printChanges } from './backup/changes.ts';
 import { selectedKit } from './backup/cluster.ts';
 import { runExport } from './backup/export.ts';
@@ -24,25 +9,37 @@ import {
   CLUSTER_FLAGS,
   COMPRESSION,
   ENCRYPTION_FLAGS,
-  KEY_FILE,
   RETENTION_FLAGS,
   SECONDARY,
   choiceFlags,
   destinationArgument,
 } from './backup/flags.ts';
 import { IMPORT_FLAGS, runImportCommand } from './backup/import.ts';
-import { printBackups, printCatalog } from './backup/list.ts';
+import { printCatalog } from './backup/list.ts';
+import { runDownload, runOpen } from './backup/open.ts';
 import { settingsOf } from './backup/settings.ts';
-import { concurrentBases, verifyArchive } from './backup/verify-archive.ts';
+import { localSourceOf } from './backup/source.ts';
+import { runVerify, verifyFile } from './backup/verify.ts';
 import { openWatched } from './backup/watched-destination.ts';
 import { runSave, runSchedule } from './backup/write.ts';
-import { backupSelector, rejectFlags } from '../terminal/arguments.ts';
 import type { Command, Program } from '../terminal/commands.ts';
 import { boolFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
 import { WRITE_OUT } from '../terminal/output.ts';
 import { note } from '../terminal/progress.ts';
+import {
+  KEY_FILE,
+  POINT_FLAGS,
+  SELECTION_FLAGS,
+  SOURCE_CLUSTER,
+  TITLE,
+  TO_FLAGS,
+  VALUES,
+} from '../terminal/point-flags.ts';
 
 const DESTINATION = '[destination]';
+const SOURCE = '[source]';
+const SOURCES =
+  'A source is a backup destination, a snapshot file of etcd or Binnacle, or the data directory of a stopped member.';
 
 const RUN_FLAGS = [
   ...ENCRYPTION_FLAGS,
@@ -73,7 +70,7 @@ const COMMANDS: readonly Command[] = [
       textFlag(
         'snapshot-file',
         '',
-        'Import this snapshot file instead, to restore it by name. It can be compressed with zstd, gzip or zip. Use - for standard input.',
+        'Import this snapshot file or data directory instead, to restore it by name. Use - for standard input.',
       ),
       intFlag(
         'snapshot-bytes',
@@ -130,8 +127,46 @@ const COMMANDS: readonly Command[] = [
     run: atDestination(runChanges),
   },
   {
+    name: 'open',
+    parameters: SOURCE,
+    summary: 'Serve a backup, a snapshot file or a data directory read-only, until it is stopped',
+    description: `${SOURCES} The command prints the variables with which etcdctl connects. Only you can read the certificate that they name.`,
+    examples: [
+      'binnacle backup open snapshot.db',
+      'binnacle backup open /var/backups/binnacle --time 1h',
+    ],
+    flags: [...POINT_FLAGS, KEY_FILE, TITLE],
+    run: (args, flags) => runOpen(destinationArgument(args), flags),
+  },
+  {
+    name: 'diff',
+    parameters: `${SOURCE} ${SOURCE}`,
+    summary:
+      'List the keys that differ between a backup and the running cluster, or between two backups',
+    description: `${SOURCES} Without a second source or a --to flag, the first is compared with the running cluster.`,
+    examples: [
+      'binnacle backup diff monday.db tuesday.db --prefix /config/ --values',
+      'binnacle backup diff /var/backups/binnacle --time 2h --to-time 1h',
+    ],
+    flags: [...POINT_FLAGS, ...TO_FLAGS, ...SELECTION_FLAGS, VALUES, KEY_FILE],
+    run: async (args, flags) => (await import('./backup/diff.ts')).runDiff(args, flags),
+  },
+  {
+    name: 'download',
+    parameters: SOURCE,
+    summary: "Write a backup or a point in time as an unencrypted snapshot file in etcd's format",
+    description: SOURCES,
+    examples: ['binnacle backup download /var/backups/binnacle --time 1h --output snapshot.db'],
+    flags: [
+      ...POINT_FLAGS,
+      KEY_FILE,
+      textFlag('output', '', 'Path to the snapshot file, or - for standard output.'),
+    ],
+    run: (args, flags) => runDownload(destinationArgument(args), flags),
+  },
+  {
     name: 'verify',
-    parameters: DESTINATION,
+    parameters: SOURCE,
     summary: 'Verify a backup by restoring it into a temporary member',
     description:
       'Without --name, the archive is also replayed from the base backup before the newest one, and compared with each later backup.',
@@ -145,7 +180,16 @@ const COMMANDS: readonly Command[] = [
       SOURCE_CLUSTER,
       KEY_FILE,
     ],
-    run: atDestination(runVerify),
+    async run(args, flags) {
+      const local = await localSourceOf(destinationArgument(args), flags, [
+        'name',
+        'all',
+        'source-cluster',
+      ]);
+      await (local === undefined
+        ? atDestination(runVerify)(args, flags)
+        : verifyFile(local, flags));
+    },
   },
   {
     name: 'prune',
@@ -160,8 +204,8 @@ const COMMANDS: readonly Command[] = [
   },
   {
     name: 'export',
-    parameters: '[destination]',
-    summary: 'Export keys from the running cluster or from a backup as NDJSON',
+    parameters: SOURCE,
+    summary: 'Export keys from the running cluster, a backup or a snapshot file as NDJSON',
     examples: [
       {
         caption: 'Export from the running cluster',
@@ -184,9 +228,10 @@ const COMMANDS: readonly Command[] = [
   {
     name: 'import',
     parameters: '<file>',
-    summary: 'Import keys from an export or from the JSON output of etcdctl',
+    summary:
+      'Import keys from an export, from the JSON output of etcdctl, or from a JSON or YAML map',
     description:
-      'Reads the output of `binnacle backup export` or `etcdctl get -w json`. Use - for standard input. The command checks the whole file, prints a plan, and prompts for confirmation before it writes to the running cluster.',
+      'Reads the output of `binnacle backup export` or `etcdctl get -w json`, a response of the JSON gateway, or a map of keys to values. Use - for standard input. The command checks the whole file, prints a plan, and prompts for confirmation before it writes to the running cluster.',
     examples: [
       'binnacle backup import keys.ndjson --plan',
       'binnacle backup import keys.ndjson --on-conflict overwrite',
@@ -226,45 +271,6 @@ async function runList(settings: BackupSettings, flags: Flags): Promise<void> {
 async function runChanges(settings: BackupSettings, flags: Flags): Promise<void> {
   using destination = await openWatched(settings.url);
   await printChanges(destination, settings, flags);
-}
-
-async function runVerify(settings: BackupSettings, flags: Flags): Promise<void> {
-  if (flags.bool('all')) rejectFlags(flags, ['name'], 'with --all');
-  const name = backupSelector([], flags, ['name'])?.value;
-  const key = await readKey(settings);
-  using destination = await openWatched(settings.url);
-  const catalog = await loadArchive(destination, flags.bool('all') ? { sinceMs: -Infinity } : {});
-  const owner = sourceOwnerOf(flags) ?? settings.owner;
-  const choice = { ...(name === undefined ? {} : { name }), owner, allowUnverified: true };
-  const chosen = flags.bool('all')
-    ? ownedBy(catalog.backups, owner).filter(
-        ({ verified, failed }) => verified === null && failed === null,
-      )
-    : [
-        ...new Set([
-          choose(catalog, choice, destination.label),
-          ...(name === undefined ? newestOfEachCluster(catalog, owner) : []),
-          ...(name === undefined ? concurrentBases(catalog, owner) : []),
-        ]),
-      ];
-  const verified: Manifest[] = [];
-  for (const one of chosen) verified.push(await verify(destination, one, { key }));
-  printBackups(flags, verified);
-  if (name === undefined)
-    await verifyArchive(archiveSource(destination, key), catalog, owner, flags);
-  const damaged = catalog.unreadable.filter(({ object }) => startedAtMs(object) > 0);
-  if (flags.bool('all') && damaged.length > 0)
-    throw new Error(
-      `${damaged.map(({ reason }) => reason).join('. ')}. Repair or delete each manifest`,
-    );
-}
-
-/** Where several clusters use one name, the newest backup may not be of the one that is meant. */
-function newestOfEachCluster(catalog: Catalog, owner: Owner | undefined): Manifest[] {
-  const [newest] = ownedBy(catalog.backups, owner);
-  const latest = newest ? new Lineages(catalog, newest.cluster).latest() : [];
-  if (latest.length < 2) return [];
-  return latest.flatMap(({ backups }) => backups.find(({ failed }) => failed === null) ?? []);
 }
 
 async function runPrune(settings: BackupSettings, flags: Flags): Promise<void> {

@@ -5,7 +5,10 @@ import { Client, type ClientOptions } from '../client/index.ts';
 import { keyText, startConsole, type CountedUsage } from '../console/index.ts';
 import { readPemFileSync } from '../platform/index.ts';
 import { BINNACLE_VERSION } from '../server-flags/version.ts';
-import { boolFlag, intFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
+import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
+import { rejectFlags } from '../terminal/arguments.ts';
+import { UsageError } from '../terminal/errors.ts';
+import { KEY_FILE, POINT_FLAGS, POINT_NAMES, TITLE } from '../terminal/point-flags.ts';
 import { CLIENT_GLOBALS, clientOptions } from './ctl/session.ts';
 import { BACKUP_STATUS_FILE, findingsOf, observeCluster } from './doctor.ts';
 import { comparisonOf, healthOf } from './doctor/health.ts';
@@ -19,6 +22,14 @@ const FLAGS: readonly FlagSpec[] = [
     'Allow changes to keys and leases. Without this flag, the console is read-only.',
   ),
   intFlag('port', '0', 'Port to listen on at 127.0.0.1. 0 selects a free port.'),
+  textFlag(
+    'from',
+    '',
+    'Show a backup destination, a snapshot file or the data directory of a stopped member, instead of the running cluster. The flags that select a point default to the destination of the local cluster.',
+  ),
+  ...POINT_FLAGS,
+  KEY_FILE,
+  TITLE,
   BACKUP_STATUS_FILE,
 ];
 
@@ -33,13 +44,43 @@ export const CONSOLE = soleCommand({
       caption: 'Allow changes, and listen on a fixed port',
       line: 'binnacle console --write --port 8080',
     },
+    { caption: 'Look inside a snapshot', line: 'binnacle console --from snapshot.db' },
   ],
   flags: FLAGS,
   globals: CLIENT_GLOBALS,
-  run: (_, flags) => serve(flags),
+  run: (_, flags) =>
+    ['from', ...POINT_NAMES].some((name) => flags.isGiven(name)) ? serveCopy(flags) : serve(flags),
 });
 
+async function serveCopy(flags: Flags): Promise<void> {
+  if (flags.bool('write')) throw new UsageError('a backup is read-only; remove --write');
+  if (flags.isGiven('from') && flags.text('from') === '')
+    throw new UsageError('--from is empty: name a source, or omit it');
+  const { withOpenedCopy } = await import('./backup/open.ts');
+  const noCluster = (): Promise<never> => Promise.reject(new Error('a backup has no members'));
+  // The flags that only the backup commands have.
+  const all = flags.withDefaults({ secondary: 'false', 'cluster-name': '' });
+  await withOpenedCopy(flags.text('from'), all, async (copy) => {
+    const console = await startConsole({
+      client: copy.client,
+      isWritable: false,
+      port: flags.number('port'),
+      version: BINNACLE_VERSION,
+      source: copy.title,
+      user: '',
+      usage: () => Promise.resolve(undefined),
+      examine: noCluster,
+      compare: noCluster,
+    });
+    process.stdout.write(
+      `Binnacle console: ${console.url}\nIt shows ${copy.title}, read-only. Press Ctrl-C to stop.\n`,
+    );
+    await copy.untilStopped().finally(() => console.close());
+  });
+}
+
 async function serve(flags: Flags): Promise<void> {
+  rejectFlags(flags, ['allow-unverified', KEY_FILE.name], 'without --from');
   const options = await clientOptions(flags);
   const client = new Client(options);
   const isWritable = flags.bool('write');

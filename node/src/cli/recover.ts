@@ -26,12 +26,12 @@ import { readKeyFile } from '../backup/encryption.ts';
 import { progressAtDestination } from '../recovery/quorum/older-data.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import { archiveSource } from './backup/archive-flags.ts';
-import { KEY_FILE } from './backup/flags.ts';
 import { openWatched } from './backup/watched-destination.ts';
 import { podContext } from './recover/pod-context.ts';
 import { tool } from '../recovery/offline/world.ts';
 import { promptLine } from '../terminal/password.ts';
 import { soleCommand } from '../terminal/program.ts';
+import { KEY_FILE } from '../terminal/point-flags.ts';
 
 const FLAGS: readonly FlagSpec[] = [
   listFlag('data-dirs', '', 'Comma-separated data directories of the surviving members.'),

@@ -1,17 +1,10 @@
 // `binnacle restore`: turns the command line into a request for recovery/restore.ts, and prints the
 // outcome.
 import { existsSync } from 'node:fs';
-import { readKey } from '../backup/index.ts';
+import { readKey, type Destination } from '../backup/index.ts';
 import { REVISION_BUMP } from '../base/index.ts';
-import { restore } from '../recovery/index.ts';
-import {
-  SELECTION_FLAGS,
-  SOURCE_CLUSTER,
-  TIMELINE,
-  archiveSource,
-  sourceOwnerOf,
-  timelineOf,
-} from './backup/archive-flags.ts';
+import { restore, withPointOf, type Outcome, type RestorePoint } from '../recovery/index.ts';
+import { archiveSource, sourceOwnerOf, timelineOf } from './backup/archive-flags.ts';
 import { selectedKit } from './backup/cluster.ts';
 import {
   CLUSTER_FLAGS,
@@ -20,25 +13,29 @@ import {
   SECONDARY,
   choiceOf,
 } from './backup/flags.ts';
-import { settingsOf } from './backup/settings.ts';
-import { openWatched } from './backup/watched-destination.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { restoreDefaults } from './kubeadm/defaults.ts';
+import { withSource } from './restore/source.ts';
 import { POLICY_FLAGS, checkUndo, modeOf, targetOf } from './restore/target.ts';
 import { printOutcome, terminalOperator } from './restore/terminal.ts';
 import { YES } from '../terminal/confirmation.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { soleCommand } from '../terminal/program.ts';
+import { SELECTION_FLAGS, SOURCE_CLUSTER, TIMELINE } from '../terminal/point-flags.ts';
 
-/** A restore can take long, and unlike a scheduled backup, nothing repeats it. */
-const OUTAGE_MS = 60_000;
+const DEFAULT_NAME = 'binnacle';
 
 export const RESTORE_FLAGS: readonly FlagSpec[] = [
   textFlag(
     'from',
     '',
-    'Backup location: a directory, or an s3://, azure:// or gs:// URL. Defaults to that of the local cluster in the current directory.',
+    'A backup destination (a directory, or an s3://, azure:// or gs:// URL), a snapshot file, or the data directory of a stopped member. Defaults to the destination of the local cluster in the current directory.',
+  ),
+  textFlag(
+    'destination',
+    '',
+    'With a file or a data directory in --from: where to save the safety backup. Defaults to the destination of the local cluster, or else ./safety-backups.',
   ),
   SECONDARY,
   boolFlag(
@@ -139,6 +136,10 @@ export const RESTORE = soleCommand({
       caption: 'Restore into the data directory of a new cluster',
       line: 'binnacle restore --from /var/backups/binnacle --data-dir /var/lib/binnacle',
     },
+    {
+      caption: 'Restore some keys from a snapshot file',
+      line: 'binnacle restore --from snapshot.db --prefix /config/',
+    },
   ],
   flags: RESTORE_FLAGS,
   globals: { flags: CLUSTER_FLAGS, environmentPrefix: 'ETCDCTL_', defaults: restoreDefaults },
@@ -155,21 +156,37 @@ async function runRestore(args: readonly string[], flags: Flags): Promise<void> 
   if (flags.bool('undo')) checkUndo(args, flags);
   const mode = modeOf(flags);
   const kit = await selectedKit(flags);
-  const from = flags.text('from');
-  // An unset shell variable must not select the default location.
-  const isEmpty = flags.isGiven('from') && from === '';
-  const settings = await settingsOf(from, flags, kit, isEmpty ? 'named-only' : 'read');
-  const key = await readKey(settings);
-  using destination = await openWatched(settings.url, OUTAGE_MS);
-  const target = await targetOf(mode, flags, kit, settings);
-  const request = {
-    source: archiveSource(destination, key, flags.bool('allow-unverified')),
-    choice: { ...wanted, owner: sourceOwnerOf(flags), timeline: timelineOf(flags) },
-    owner: target.kind === 'new-cluster' ? settings.owner : target.access,
-    target,
-    isPlanOnly: flags.bool('plan'),
-  };
-  const outcome = await restore(request, terminalOperator(flags));
+  const outcome = await withSource(
+    args,
+    flags,
+    kit,
+    async ({ settings, destination, ...chosen }) => {
+      const key = await readKey(settings);
+      const target = await targetOf(mode, flags, kit, settings);
+      const owner = target.kind === 'new-cluster' ? settings.owner : target.access;
+      const run = (at: Destination, point?: RestorePoint): Promise<Outcome> => {
+        const name = point?.backup.name ?? chosen.name;
+        const request = {
+          source: archiveSource(at, key, flags.bool('allow-unverified')),
+          choice: {
+            ...wanted,
+            ...(name && { name }),
+            owner: sourceOwnerOf(flags),
+            timeline: timelineOf(flags),
+          },
+          ...(point && { point }),
+          owner,
+          target,
+          isPlanOnly: flags.bool('plan'),
+        };
+        return restore(request, terminalOperator(flags));
+      };
+      if (chosen.file === undefined) return run(destination);
+      const { name = DEFAULT_NAME, namespace } = owner ?? {};
+      const place = { destination, owner: { name, namespace } };
+      return withPointOf(chosen.file, place, (point, at) => run(at, point));
+    },
+  );
   printOutcome(outcome);
   // A pod's log can reorder two streams, so this advice uses the same one as the outcome.
   if (outcome.kind === 'in-place' && kit?.secondaryBackup !== undefined)

@@ -86,7 +86,11 @@ export async function differenceOf(
     const { kvs } = await reads.range(key, { signal }, { ...view, revision });
     return kvs[0]?.value ?? EMPTY_BYTES;
   };
-  const [old, current] = [await valueAt(from), await valueAt(to)];
+  return changedLines(await valueAt(from), await valueAt(to));
+}
+
+/** A unified diff of two values, in the best format in which they differ. */
+export async function changedLines(old: Uint8Array, current: Uint8Array): Promise<Difference> {
   if (equalBytes(old, current))
     return { lines: [], note: `The value is ${old.length === 0 ? 'empty' : 'unchanged'}.` };
 

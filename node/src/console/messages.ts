@@ -21,6 +21,8 @@ export interface About {
   /** The authenticated user, or '' if there is none. */
   readonly user: string;
   readonly isWritable: boolean;
+  /** Set if the data is not that of a running cluster. */
+  readonly source?: string | undefined;
 }
 
 /** A folder is a common key prefix that ends with a slash. Its `key` is that prefix. */

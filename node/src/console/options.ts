@@ -9,6 +9,8 @@ export interface ConsoleOptions {
   readonly port: number;
   readonly isWritable: boolean;
   readonly version: string;
+  /** What the console shows instead of a running cluster, such as a snapshot file. */
+  readonly source?: string;
   /** The user whose permissions apply, or '' if there is none. */
   readonly user: string;
   /**

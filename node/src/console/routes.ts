@@ -69,8 +69,8 @@ function leaseIn(parameters: Parameters): bigint {
 }
 
 export const ROUTES: Readonly<Record<string, Route>> = {
-  about: read((_, { client, version, user, isWritable }): About => {
-    return { version, endpoints: client.endpoints, user, isWritable };
+  about: read((_, { client, version, user, isWritable, source }): About => {
+    return { version, endpoints: client.endpoints, user, isWritable, source };
   }),
   quorum: read((_, { reads }) => reads.view()),
   rights: read(async (_, { client, user, signal }) => ({

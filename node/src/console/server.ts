@@ -108,7 +108,9 @@ async function handleCall(
       throw new RequestError(
         'rights',
         'This console is read-only.',
-        'To change keys, restart it with: binnacle console --write',
+        deps.source === undefined
+          ? 'To change keys, restart it with: binnacle console --write'
+          : 'To bring keys back, use: binnacle restore --prefix',
       );
     parameters = new Parameters(decodeURIComponent(query));
     for await (const value of route.run(parameters, context)) await send(value);

@@ -1,5 +1,9 @@
 // The `kubectl binnacle` commands that run as Jobs, because they need the backup destination or the
 // reconciler's permissions.
+import { existsSync } from 'node:fs';
+import { rejectFlags } from '../terminal/arguments.ts';
+import { KEY_FILE } from '../terminal/point-flags.ts';
+import { importFile } from './open-commands.ts';
 import { exactly } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
@@ -51,14 +55,7 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
       ...command,
       run: asJob(taskOf),
     })),
-    {
-      name: 'backup import',
-      parameters: '<endpoints>',
-      summary: "Save a snapshot of another etcd cluster to this cluster's backups",
-      examples: ['kubectl binnacle backup import http://old-etcd:2379 -n db'],
-      flags: [SOURCE_NAME, ...SOURCE_FLAGS, USER, SECONDARY],
-      run: asJob(importTask),
-    },
+    importCommand(find, asJob(importTask)),
     {
       name: 'restore',
       parameters: '[NAME]',
@@ -95,6 +92,29 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
       run: asJob(rotateTask),
     },
   ];
+}
+
+function importCommand(find: () => Promise<Target>, fromEndpoints: Command['run']): Command {
+  return {
+    name: 'backup import',
+    parameters: '<source>',
+    summary: "Save a snapshot of another etcd cluster to this cluster's backups",
+    description:
+      'The source is its client URLs, or a snapshot file or data directory on this machine.',
+    examples: [
+      'kubectl binnacle backup import http://old-etcd:2379 -n db',
+      'kubectl binnacle backup import snapshot.db -n db',
+    ],
+    flags: [SOURCE_NAME, ...SOURCE_FLAGS, USER, SECONDARY, KEY_FILE],
+    async run(args, flags) {
+      const [path = ''] = args;
+      const isFile = existsSync(path);
+      const others = isFile ? [SOURCE_NAME, ...SOURCE_FLAGS, USER] : [KEY_FILE];
+      const names = others.map(({ name }) => name);
+      rejectFlags(flags, names, isFile ? 'with a file' : 'with endpoints');
+      await (isFile ? importFile(await find(), path, flags) : fromEndpoints(args, flags));
+    },
+  };
 }
 
 function importTask(args: readonly string[], flags: Flags): Task {

@@ -10,7 +10,9 @@ import { Kubectl, isInstalled } from './kubectl.ts';
 import { runDoctor } from './doctor.ts';
 import { jobCommands } from './job-commands.ts';
 import { terminal } from './screen.ts';
-import { openSession, type Session } from './session/session.ts';
+import { FROM, SOURCE_FLAGS, openCommands, showSource } from './open-commands.ts';
+import { POINT_NAMES } from '../terminal/point-flags.ts';
+import { requireSession } from './session/session.ts';
 import { takeoverCommand } from './takeover/command.ts';
 import type { Command, Program } from '../terminal/program.ts';
 import type { PrintedSet } from './objects.ts';
@@ -91,6 +93,7 @@ export function programFor(given: (flag: string) => string): Program {
         'kubectl binnacle top -n db',
       ),
       ...jobCommands(find, terminal),
+      ...openCommands(find),
       connected(
         'recover',
         'Recover from a permanent loss of quorum',
@@ -116,22 +119,19 @@ function consoleCommand(find: () => Promise<Target>): Command {
     flags: [
       boolFlag('write', 'Allow changes to keys and leases. The console is read-only otherwise.'),
       intFlag('port', '0', 'Local port to listen on. 0 picks a free port.'),
+      FROM,
+      ...SOURCE_FLAGS,
     ],
     run: async (_, flags) => {
-      await using session = await requireSession(await find());
       const own = [`--port=${flags.number('port')}`, `--write=${flags.bool('write')}`];
+      if ([FROM.name, ...POINT_NAMES].some((name) => flags.isGiven(name))) {
+        const given = flags.isGiven(FROM.name) ? flags.text(FROM.name) : undefined;
+        return showSource(find, given, flags, (source) => ['console', `--from=${source}`, ...own]);
+      }
+      await using session = await requireSession(await find());
       process.exitCode = await session.attach(['console', session.backupStatusFlag, ...own]);
     },
   };
-}
-
-/** @throws Problem when no member pod can be reached */
-async function requireSession(target: Target, isPeer = false): Promise<Session> {
-  const session = await openSession({ ...target, isPeer });
-  if (session !== undefined) return session;
-  throw new Problem(
-    `No pod of ${target.name} is running on a reachable node: see ${target.commandLine('status')}`,
-  );
 }
 
 async function connect(given: (flag: string) => string): Promise<Kubectl> {

@@ -82,6 +82,15 @@ export class TransferPod implements AsyncDisposable {
     await this.exec(args, file.fd, 'inherit');
   }
 
+  /**
+   * Runs `binnacle` with a new local file as its output, and returns what it has reported.
+   * @throws Problem
+   */
+  async runWithOutput(args: readonly string[], path: string): Promise<string> {
+    await using file = await open(path, 'wx', 0o600);
+    return await this.exec(args, 'ignore', file.fd);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     process.off('SIGINT', this.onSignal).off('SIGTERM', this.onSignal);
     // A claim cannot be deleted while a pod refers to it.
@@ -98,13 +107,19 @@ export class TransferPod implements AsyncDisposable {
     output: number | 'inherit',
   ) {
     const child = spawn('kubectl', this.kubectl.line(this.line(args, input !== 'ignore')), {
-      stdio: [input, output, 'inherit'],
+      stdio: [input, output, 'pipe'],
       signal: this.interrupt.signal,
+    });
+    let reported = '';
+    child.stderr!.setEncoding('utf8').on('data', (text: string) => {
+      reported += text;
+      process.stderr.write(text);
     });
     await once(child, 'close');
     if (child.exitCode !== 0)
       throw new Problem(
         `'binnacle ${args.join(' ')}' failed in ${this.job}; see its output above.`,
       );
+    return reported;
   }
 }

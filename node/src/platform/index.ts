@@ -14,6 +14,6 @@ export type { LogRotation } from './log/old-logs.ts';
 export { MissingModuleError } from './missing-module.ts';
 export { Passwords, passwordThreads } from './crypto/passwords.ts';
 export { realClock, realRandom } from './real-clock.ts';
-export { RealDisk, realWorld } from './real-disk.ts';
+export { RealDisk, UnsyncedDisk, realWorld } from './real-disk.ts';
 export { feedWatchdog, notifyServiceManager } from './service-manager.ts';
 export { readBinaryFile, readBinaryFileSync, readPemFileSync, readTextFile } from './user-files.ts';

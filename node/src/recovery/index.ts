@@ -30,3 +30,13 @@ export { planForDisks, recoverDisks, surveyDisks } from './quorum/on-disks.ts';
 export { titleOf, type RecoveryPlan } from './quorum/plan.ts';
 export type { Operator, Outcome, Plan, PointAndState, RestoreRequest } from './request.ts';
 export { restore } from './restore.ts';
+export {
+  clusterReader,
+  pairsOf,
+  storeReader,
+  type KeyPair,
+  type KeyReader,
+} from './prefix/key-pairs.ts';
+export { withPointOf, withSnapshotOf, withStateOf } from './sources/copies.ts';
+export { localKindOf, localSource, type DatabaseSource } from './sources/local-source.ts';
+export { pointSource } from './sources/point-source.ts';

@@ -17,6 +17,8 @@ export interface RestoreRequest {
   readonly source: ArchiveSource;
   /** Its `owner` is set only if the operator named a source cluster. */
   readonly choice: PointChoice;
+  /** Replaces `choice`. */
+  readonly point?: RestorePoint;
   /** The cluster that is restored, if it is known. Its own backups are the default. */
   readonly owner: Owner | undefined;
   readonly target: InPlaceTarget | NewClusterTarget | PrefixTarget;

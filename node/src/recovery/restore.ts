@@ -40,7 +40,7 @@ export async function restore(request: RestoreRequest, operator: Operator): Prom
   }
   const owner = choice.owner ?? defaultOwner(request, catalog);
   const owned = { ...choice, owner, running: await runningCluster(request, catalog, owner) };
-  const point = await selectPoint({ ...request, choice: owned }, catalog);
+  const point = request.point ?? (await selectPoint({ ...request, choice: owned }, catalog));
   const selected = { source, catalog, point, isPlanOnly, operator };
   if (target.kind === 'new-cluster') return restoreNewCluster(selected, target);
   if (target.kind === 'prefix') return restorePrefix(selected, target, owned);

@@ -66,7 +66,7 @@ export {
   type RestoreWorld,
 } from './restore/restored-member.ts';
 export { formerMembers, membersOfData } from './restore/former-members.ts';
-export { installationOf, promotionIn, setPromotion } from './restore/promotion-mark.ts';
+export { installationOf, keepEpoch, promotionIn, setPromotion } from './restore/promotion-mark.ts';
 export { stepDownAsSuperseded } from './archive/step-down.ts';
 export { StandbyPort } from './states/standby-port.ts';
 export { checkConfig } from './check-config.ts';

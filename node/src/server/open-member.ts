@@ -8,11 +8,18 @@ import {
   PositionFile,
 } from '../integrity/index.ts';
 import { FIRST_ELECTED_TERM } from '../raft/index.ts';
+import { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import { signedTokensOf } from './member/client-identity.ts';
 import { bootstrap } from './data-dir/open-data-dir.ts';
 import type { DataDirOptions } from './data-dir/stores.ts';
 import type { Bootstrapped, MemberDeps } from './member/member-deps.ts';
-import { ConfigError, dataPaths, memberIdOf, type Discover } from '../server-flags/index.ts';
+import {
+  ConfigError,
+  dataPaths,
+  memberIdOf,
+  type Discover,
+  type ServerConfig,
+} from '../server-flags/index.ts';
 import { clusterFromSrv } from './data-dir/discovery-srv.ts';
 import { Member } from './member/member.ts';
 import type { MemberObservers } from './member/observers.ts';
@@ -146,10 +153,7 @@ export async function publish(
       return;
     } catch (error) {
       if (stopping()) return;
-      if (isEtcdError(error, 'RequestTooLarge'))
-        throw new ConfigError(
-          `--max-request-bytes=${member.maxRequestBytes} is too small for the member to announce itself. Raise or remove it`,
-        );
+      if (isEtcdError(error, 'RequestTooLarge')) throw cannotAnnounce(member.maxRequestBytes);
       logger.warn('could not announce the name and client URLs of this member', {
         'local-member-id': formatId(localId),
         error: String(error),
@@ -180,3 +184,21 @@ async function announceStart(member: Member, stopping: () => boolean): Promise<v
   while (log.durable < index && !stopping()) await pause(member.world.clock, DURABLE_POLL_MS);
   if (!stopping()) member.positions.announce();
 }
+
+/** Above this, an ID takes 9 or 10 bytes, as nearly all do. */
+const USUAL_ID = 1n << 56n;
+
+/** @throws ConfigError */
+export function assertAnnounceable({ name, advertiseClientUrls, maxRequestBytes }: ServerConfig) {
+  const memberAttributes = { name, clientUrls: [...advertiseClientUrls] };
+  const request = InternalRaftRequest.create({
+    header: { id: USUAL_ID, username: '', authRevision: 0 },
+    clusterMemberAttrSet: { memberId: USUAL_ID, memberAttributes },
+  });
+  if (InternalRaftRequest.sizeOf(request) > maxRequestBytes) throw cannotAnnounce(maxRequestBytes);
+}
+
+const cannotAnnounce = (maxRequestBytes: number): ConfigError =>
+  new ConfigError(
+    `--max-request-bytes=${maxRequestBytes} is too small for the member to announce itself. Raise or remove it`,
+  );

@@ -35,6 +35,8 @@ export interface StartExtras {
    * --initial-cluster format.
    */
   readonly discover?: Discover | undefined;
+  /** Clients may only read. */
+  readonly isReadOnly?: boolean;
   /** Additional endpoints for the peer port. */
   readonly peerEndpoints?: ((member: Member) => Endpoint[]) | undefined;
   /**

@@ -166,7 +166,7 @@ function announceReady({ logger, localId }: Member): Promise<void> {
 
 function clientPorts(
   { member, tasks, calls, metrics, transport, router, tracing, audit, forUsage }: Components,
-  { certificates, startup }: Pick<StartArgs, 'certificates' | 'startup'>,
+  { certificates, startup, extras }: Pick<StartArgs, 'certificates' | 'startup' | 'extras'>,
   health: HealthStatus,
 ): ClientPorts {
   const { config, logger } = member;
@@ -190,6 +190,7 @@ function clientPorts(
     tracing,
     audit,
     usage,
+    isReadOnly: extras.isReadOnly === true,
     states: () => startup.report(),
     leases: new LeaseForwarder(member, calls),
     tlsReport: () => tlsReport(certificates.live, member, transport),
@@ -231,9 +232,6 @@ function watchTlsPolicy(
 }
 
 function logStart(config: ServerConfig, logger: Logger): void {
-  if (config.inertFlags.length > 0) {
-    logger.warn('ignoring flags that have no effect', { flags: config.inertFlags });
-  }
   logger.info('starting the member', {
     'etcd-version': ETCD_VERSION,
     'binnacle-version': BINNACLE_VERSION,

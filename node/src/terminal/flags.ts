@@ -82,6 +82,14 @@ export class Flags {
     return new Flags(new Map([...this.values, ...others]), this.given);
   }
 
+  /** Returns a copy in which each of `names` is replaced with the flag that has `prefix` before it. */
+  withPrefixed(prefix: string, names: readonly string[]): Flags {
+    const values = names.map((name) => [name, this.text(prefix + name)] as const);
+    const given = this.given.difference(new Set(names));
+    for (const name of names) if (this.isGiven(prefix + name)) given.add(name);
+    return new Flags(new Map([...this.values, ...values]), given);
+  }
+
   text(name: string): string {
     const value = this.values.get(name);
     if (value === undefined) throw new Error(`no flag ${name}`);

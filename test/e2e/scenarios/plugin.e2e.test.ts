@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
+import { scratchDirectory } from '../../support/paths.ts';
 import { attempt, print, until } from '../commands.ts';
 import { scenario } from '../scenario.ts';
 import type { Store } from '../store/store.ts';
@@ -67,6 +69,32 @@ scenario('inspect members that are short of memory', { all: ['helm'] }, async (d
       0,
     );
   });
+});
+
+scenario('look inside backups', { all: ['helm'] }, async (db) => {
+  const file = join(scratchDirectory('plugin'), 'snapshot.db');
+  await db.install({ members: 1, backup: { enabled: true } });
+  await db.plugin('ctl', 'put', '/config/key', 'old');
+  await db.plugin('backup');
+  await db.plugin('ctl', 'put', '/config/key', 'new');
+  await db.plugin('ctl', 'snapshot', 'save', file);
+  const changed = await db.plugin('backup', 'diff', '--prefix=/config/', '--values');
+  assert.match(changed, /^modified +\/config\/key\n +-old\n +\+new$/);
+  assert.equal(await db.plugin('backup', 'diff', file, '--prefix=/config/'), '');
+  const [name] = /\d{8}T\d{6}Z-\w+/.exec(await db.plugin('backup', 'import', file))!;
+  const between = await db.plugin('backup', 'diff', `--to-name=${name}`, '--prefix=/config/');
+  assert.match(between, /^modified +\/config\/key$/);
+  for (const command of [
+    ['console', '--latest'],
+    ['backup', 'open', file],
+  ]) {
+    const env = { ...process.env, ...db.namespace.env };
+    const child = spawn('kubectl', ['binnacle', ...command], { env });
+    await lineWith(child, /shows the backup \S+ of \S+binnacle, revision|^export ETCDCTL_/);
+    child.kill('SIGINT');
+    assert.deepEqual(await once(child, 'exit'), [0, null]);
+  }
+  assert.doesNotMatch(await db.namespace.run('get', 'jobs', '-o=name'), /-(open|import)-/);
 });
 
 scenario('inspect members that reject their clients', { all: ['helm'] }, async (db) => {

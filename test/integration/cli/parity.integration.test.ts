@@ -283,6 +283,7 @@ describe.skipIf(etcdctl === undefined || etcd === undefined)('together with etcd
     const changed = 'copy/b\nof m/b\ncopy/c\nlater\n';
     await eventually('the changes', async () => (await copies()) === changed, WAIT_MS);
     ours.interrupt();
-    expect(await ours.ended).toMatchObject({ code: 0, stderr: '' });
+    const stderr = expect.stringMatching(/^To resume, .* --rev=\d+, .*\n$/);
+    expect(await ours.ended).toMatchObject({ code: 0, stderr });
   });
 });

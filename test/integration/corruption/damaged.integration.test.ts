@@ -1,7 +1,7 @@
 // A member does not start on damaged data. It reports which file is damaged and where, and changes
 // nothing.
 import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, truncateSync } from 'node:fs';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -69,7 +69,7 @@ afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
 
 /**
  * Expects the start to fail with a message that matches `named`. Nothing on disk may change except
- * the `repaired` segments, whose originals are kept next to them.
+ * the `repaired` segments, whose removed ends are kept next to them.
  */
 async function expectRefused(
   named: readonly (string | RegExp)[],
@@ -79,7 +79,14 @@ async function expectRefused(
   const { code, messages, stderr } = await tryToStart(dataDir);
   expect({ code, stderr: code === 1 ? '' : stderr.slice(-2_000) }).toEqual({ code: 1, stderr: '' });
   for (const part of named) expect(messages).toMatch(part);
-  for (const path of repaired) renameSync(`${path}.broken`, path);
+  for (const path of repaired) {
+    const [kept, removed] = [readFileSync(path), readFileSync(`${path}.broken`)];
+    writeFileSync(
+      path,
+      removed.map((byte, at) => byte || (kept[at] ?? 0)),
+    );
+    rmSync(`${path}.broken`);
+  }
   expect(fingerprint(dataDir)).toEqual(before);
 }
 

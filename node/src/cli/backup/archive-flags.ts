@@ -4,30 +4,9 @@ import type { KeySelection } from '../../recovery/index.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import { ownerOfText } from '../../backup/owner.ts';
 import { UsageError } from '../../terminal/errors.ts';
-import { repeatableFlag, textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
+import type { Flags } from '../../terminal/flags.ts';
 import { counter, note } from '../../terminal/progress.ts';
 import { quoted } from '../ctl/quoted.ts';
-
-export const TIMELINE = textFlag(
-  'timeline',
-  '',
-  "Use this timeline of the archive. 'binnacle backup list' shows the timelines.",
-);
-
-export const SOURCE_CLUSTER = textFlag(
-  'source-cluster',
-  '',
-  'Use the backups and archive of this cluster, given as NAME or, on Kubernetes, NAMESPACE/NAME.',
-);
-
-export const SELECTION_FLAGS: readonly FlagSpec[] = [
-  repeatableFlag('prefix', 'Select only the keys with this prefix. May be repeated.'),
-  repeatableFlag(
-    'kubernetes-namespace',
-    'Select only the keys under which kube-apiserver stores this namespace and its objects. May be repeated.',
-  ),
-  textFlag('kubernetes-prefix', '/registry', 'The --etcd-prefix of kube-apiserver.'),
-];
 
 /** An RFC 1123 label. */
 const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;

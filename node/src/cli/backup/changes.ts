@@ -20,17 +20,14 @@ import { formatOf, printRows, type Format } from '../../terminal/output.ts';
 import { jsonText } from '../../wire/json/go-json.ts';
 import { note } from '../../terminal/progress.ts';
 import {
-  SELECTION_FLAGS,
-  SOURCE_CLUSTER,
-  TIMELINE,
   archiveSource,
   displayed,
   selectionOf,
   sourceOwnerOf,
   timelineOf,
 } from './archive-flags.ts';
-import { KEY_FILE } from './flags.ts';
 import { timeOf } from './time.ts';
+import { KEY_FILE, SELECTION_FLAGS, SOURCE_CLUSTER, TIMELINE } from '../../terminal/point-flags.ts';
 
 export const CHANGES_FLAGS: readonly FlagSpec[] = [
   ...SELECTION_FLAGS,

@@ -40,25 +40,32 @@ export async function kitFile(): Promise<KitFile | undefined> {
   return path === '' ? undefined : readKitFile(path, process.env['POD_NAMESPACE']);
 }
 
-/** @throws UsageError if no cluster is specified or found */
-export async function accessOf(flags: Flags, kit: KitFile | undefined): Promise<ClusterAccess> {
-  const found = await clusterOf(flags, kit);
+/** @throws UsageError if no cluster is specified or found, unless that `isOptional` */
+export async function accessOf(
+  flags: Flags,
+  kit: KitFile | undefined,
+  { isOptional = false } = {},
+): Promise<ClusterAccess> {
+  const found = (await clusterOf(flags, kit)) ?? (isOptional ? givenCluster(flags, []) : undefined);
+  if (found === undefined)
+    throw new UsageError(
+      'no cluster specified: set --endpoints, or run this command in the directory of a local cluster',
+    );
   const login = await loginOf(flags);
   const name = flags.text('cluster-name') || found.name;
   return { ...found, name, ...(Object.keys(login).length === 0 ? {} : { login }) };
 }
 
-async function clusterOf(flags: Flags, kit: KitFile | undefined): Promise<ClusterAccess> {
+async function clusterOf(
+  flags: Flags,
+  kit: KitFile | undefined,
+): Promise<ClusterAccess | undefined> {
   const endpoints = flags.list('endpoints');
   const node = kit === undefined ? nodeCluster(flags) : undefined;
   if (node !== undefined) return node;
   if (endpoints.length > 0) return withLocalName(givenCluster(flags, endpoints), flags);
   if (kit !== undefined) return kitCluster(kit);
-  const local = await localCluster(workingDirectory());
-  if (local !== undefined) return local;
-  throw new UsageError(
-    'no cluster specified: set --endpoints, or run this command in the directory of a local cluster',
-  );
+  return localCluster(workingDirectory());
 }
 
 /**

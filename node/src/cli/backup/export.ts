@@ -1,8 +1,4 @@
 // `binnacle backup export`: keys of the running cluster or of a backup, as NDJSON.
-import { randomUUID } from 'node:crypto';
-import { createWriteStream } from 'node:fs';
-import { lstat, rename, rm } from 'node:fs/promises';
-import { pipeline } from 'node:stream/promises';
 import {
   choose,
   loadCatalog,
@@ -10,9 +6,9 @@ import {
   readSnapshot,
   withTemporaryMember,
   type ArchiveCatalog,
+  type TemporaryMember,
 } from '../../backup/index.ts';
 import { selectable } from '../../backup/lineage.ts';
-import { ifMissing } from '../../base/index.ts';
 import { exportLines } from '../../client/export.ts';
 import { openClient } from '../../cluster-access/access.ts';
 import { plainPoint } from '../../recovery/point-in-time/search.ts';
@@ -22,20 +18,26 @@ import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
 import { accessOf, selectedKit } from './cluster.ts';
 import { choiceFlags, choiceOf } from './flags.ts';
+import { writeOutput } from './output-file.ts';
 import { settingsOf } from './settings.ts';
+import { localSourceOf } from './source.ts';
 import { openWatched } from './watched-destination.ts';
 
 export async function runExport(given: string, flags: Flags): Promise<void> {
   const kit = await selectedKit(flags);
   const options = { revision: flags.number('revision'), prefix: flags.text('prefix') };
   const output = flags.text('output');
+  const selectors = choiceFlags('at-revision').map(({ name }) => name);
   if (given === '' && !kit?.isSecondary) {
-    const selectors = choiceFlags('at-revision').map(({ name }) => name);
     rejectFlags(flags, selectors, 'without a destination, which exports the running cluster');
     using client = openClient(await accessOf(flags, kit));
     await writeLines(exportLines(client, options), output);
     return;
   }
+  const exportFrom = ({ client, endpoint }: TemporaryMember): Promise<void> =>
+    writeLines(exportLines(client, { ...options, endpoint }), output);
+  const local = await localSourceOf(given, flags, selectors);
+  if (local !== undefined) return withTemporaryMember(local.writeTo, exportFrom);
   const settings = await settingsOf(given, flags, kit);
   const key = await readKey(settings);
   using destination = await openWatched(settings.url);
@@ -47,10 +49,7 @@ export async function runExport(given: string, flags: Flags): Promise<void> {
     return plainPoint(choose(own, choice, label));
   };
   const { backup } = await verifiedPoint({ destination, key, note }, catalog, choice, find);
-  const snapshot = readSnapshot(destination, backup, key);
-  await withTemporaryMember(snapshot, ({ client, endpoint }) =>
-    writeLines(exportLines(client, { ...options, endpoint }), output),
-  );
+  await withTemporaryMember(readSnapshot(destination, backup, key), exportFrom);
 }
 
 async function writeLines(lines: AsyncIterable<string>, output: string): Promise<void> {
@@ -60,22 +59,9 @@ async function writeLines(lines: AsyncIterable<string>, output: string): Promise
       count++;
       yield line;
     }
+    // An import rejects empty input, which is what a failed export leaves.
+    if (count === 0) yield '[]\n';
   }
-  if (output === '-') await pipeline(counted(), process.stdout, { end: false });
-  else await writeFile(counted(), output);
+  await writeOutput(counted(), output);
   note(`${count} keys`);
-}
-
-/** Writing in place would destroy an earlier export on a failure, and keep its permissions. */
-async function writeFile(lines: AsyncIterable<string>, output: string): Promise<void> {
-  // A rename would replace a pipe, or a link such as /dev/stdout.
-  if ((await lstat(output).catch(ifMissing))?.isFile() === false)
-    return pipeline(lines, createWriteStream(output, { mode: 0o600 }));
-  const partial = `${output}.${randomUUID()}.part`;
-  try {
-    await pipeline(lines, createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true }));
-    await rename(partial, output);
-  } finally {
-    await rm(partial, { force: true });
-  }
 }

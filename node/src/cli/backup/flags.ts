@@ -12,6 +12,7 @@ import {
   type Flags,
 } from '../../terminal/flags.ts';
 import { LOGIN_FLAGS } from '../../terminal/login.ts';
+import { KEY_FILE } from '../../terminal/point-flags.ts';
 import { timeOf } from './time.ts';
 
 export const CLUSTER_FLAGS: readonly FlagSpec[] = [
@@ -30,11 +31,6 @@ export const CLUSTER_FLAGS: readonly FlagSpec[] = [
     'Cluster name that identifies its backups. Defaults to the name of the local or Kubernetes cluster.',
   ),
 ];
-
-export const KEY_FILE = repeatableFlag(
-  'encryption-key-file',
-  'File with 32-byte AES-256-GCM keys: raw, or one per line in hex or base64. May be repeated. The last key encrypts; all decrypt.',
-);
 
 export const ALLOW_UNENCRYPTED = boolFlag(
   'allow-unencrypted',

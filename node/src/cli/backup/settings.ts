@@ -22,19 +22,16 @@ import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
 import { useNodeCredentials } from '../kubeadm/defaults.ts';
 import { hasEndpointOf } from './cluster.ts';
-import {
-  ALLOW_SHORTER_RETENTION,
-  ALLOW_UNENCRYPTED,
-  COMPRESSION,
-  KEY_FILE,
-  RETIRE_KEY,
-} from './flags.ts';
+import { ALLOW_SHORTER_RETENTION, ALLOW_UNENCRYPTED, COMPRESSION, RETIRE_KEY } from './flags.ts';
+import { KEY_FILE } from '../../terminal/point-flags.ts';
 
 /**
  * What the command does at the destination, which decides how much of cluster.yaml applies.
  * `named-only` is for commands that never default to the destination of a local cluster.
  */
 export type Use = 'read' | 'save' | 'named-only';
+
+export class NoDestinationError extends UsageError {}
 
 type Configured = Partial<BackupSettings> & { readonly allowsShorter?: boolean };
 
@@ -54,7 +51,7 @@ export async function settingsOf(
   const base = { ...DEFAULT_SETTINGS, ...found };
   const url = given || base.url;
   if (url === undefined)
-    throw new UsageError(`no backup destination specified: use a directory, ${URL_FORMS}`);
+    throw new NoDestinationError(`no backup destination specified: use a directory, ${URL_FORMS}`);
 
   const keyFiles = flags.all(KEY_FILE.name).filter((path) => path !== '');
   const name = flags.text('cluster-name') || (kit?.name ?? node?.clusterName);

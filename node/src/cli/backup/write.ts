@@ -14,7 +14,8 @@ import {
 import { NO_STATUS, type StatusSink } from '../../backup/status.ts';
 import type { VolumeOptions } from '../../backup/volume.ts';
 import type { SelectedKit } from '../../kubernetes/index.ts';
-import { requirePlain, withDecompressed } from '../../recovery/offline/compressed-snapshot.ts';
+import { withSnapshotOf } from '../../recovery/index.ts';
+import { isPlainSnapshot, requirePlain } from '../../recovery/offline/compressed-snapshot.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
 import { NO_BACKUP_TAKEN } from '../../status/archive-state.ts';
@@ -23,15 +24,17 @@ import { kitStatus } from './kit-status.ts';
 import { printBackups } from './list.ts';
 import { whyPaused } from './paused.ts';
 import { settingsOf } from './settings.ts';
+import { localSourceOf } from './source.ts';
 import { openWatched } from './watched-destination.ts';
 
 export async function runSave(given: string, flags: Flags): Promise<void> {
   const kit = await selectedKit(flags);
-  const access = await accessOf(flags, kit);
+  const file = flags.text('snapshot-file');
+  // An import needs only the cluster's name.
+  const access = await accessOf(flags, kit, { isOptional: file !== '' });
   const settings = await settingsOf(given, flags, kit, 'save');
   const key = await readKey(settings);
   using destination = await openWatched(settings.url);
-  const file = flags.text('snapshot-file');
   const options = { key, settings, note };
   const volumeFor = (more: Pick<VolumeOptions, 'access' | 'measureCompressed'>) =>
     new BackupVolume(destination, { ...options, owner: kit ?? access, ...more });
@@ -51,8 +54,14 @@ export async function runSave(given: string, flags: Flags): Promise<void> {
   };
   let saved: Manifest;
   if (file === '') saved = await copyCluster();
-  else if (file === '-') saved = await importFrom(file);
-  else saved = await withDecompressed(file, importFrom);
+  else if (file === '-' || statSync(file).isFIFO() || (await isPlainSnapshot(file)))
+    saved = await importFrom(file);
+  else {
+    const source = await localSourceOf(file, flags, []);
+    if (source === undefined)
+      throw new Error(`${file} is neither a snapshot file nor a data directory`);
+    saved = await withSnapshotOf(source, (snapshot) => importFrom(snapshot.file));
+  }
   printBackups(flags, [saved]);
 }
 

@@ -42,8 +42,11 @@ export function countText(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-export function pointName({ backup, log, revision }: RestorePoint, state?: RestoredState): string {
-  if (log === undefined) return backup.name;
+export function pointName(
+  { backup, title, log, revision }: RestorePoint,
+  state?: RestoredState,
+): string {
+  if (log === undefined) return title ?? backup.name;
   return `revision ${state?.revision ?? revision} of timeline ${log.timeline.id}`;
 }
 
@@ -59,6 +62,7 @@ export function selectionFlags({ backup, log, isUndoOfKeys }: RestorePoint): str
 export function pointRows({ point, state, now }: PlanSubject): Row[] {
   const { backup, log } = point;
   const warnings = point.warnings.map((text): Row => ['warning', text]);
+  if (point.title !== undefined) return [['source', point.title], ...warnings];
   const select: Row = ['select', selectionFlags(point).join(' ')];
   const backupRow: Row = ['backup', backupText(backup, now)];
   if (log === undefined) return [backupRow, select, ...warnings];

@@ -23,8 +23,11 @@ const VIEWS = {
   health: HealthArea,
 };
 
+/** A backup neither changes nor has members. */
+const OF_CLUSTERS = new Set<AreaName>(['live', 'health']);
+
 const HELP = [
-  ['1 … 5', 'Keys, Usage, Live, Leases, Health'],
+  ['1 … 5', 'Switch to that tab'],
   ['/', 'Search'],
   ['↑ ↓ Page Home End', 'Navigate a list'],
   ['→ ←', 'Open or close a folder'],
@@ -74,6 +77,7 @@ function App() {
   useEffect(() => void queryClient.invalidateQueries({}, { cancelRefetch: false }), [isAvailable]);
   if (about === undefined)
     return failureReason && <ProblemBox problem={problemOf(failureReason)} />;
+  const areas = AREA_NAMES.filter((name) => about.source === undefined || !OF_CLUSTERS.has(name));
   return (
     <>
       <header class="top">
@@ -81,7 +85,7 @@ function App() {
           Binnacle
         </span>
         <nav aria-label="Areas">
-          {AREA_NAMES.map((name) => (
+          {areas.map((name) => (
             <a
               href={addressOf(name, name === 'live' ? visited.live : '')}
               aria-current={name === current ? 'page' : undefined}
@@ -95,23 +99,30 @@ function App() {
           ?
         </button>
       </header>
-      {AREA_NAMES.filter((name) => name in visited).map((name) => {
-        const View = VIEWS[name];
-        const isShown = name === current;
-        return (
-          <Area.Provider key={name} value={{ isShown, isWritable: about.isWritable }}>
-            <main class={`${name}-area`} hidden={!isShown}>
-              <View argument={visited[name]!} />
-            </main>
-          </Area.Provider>
-        );
-      })}
+      {about.source !== undefined && (
+        <p class="source" role="status">
+          This is {about.source}, not a running cluster. It is read-only.
+        </p>
+      )}
+      {areas
+        .filter((name) => name in visited)
+        .map((name) => {
+          const View = VIEWS[name];
+          const isShown = name === current;
+          return (
+            <Area.Provider key={name} value={{ isShown, isWritable: about.isWritable }}>
+              <main class={`${name}-area`} hidden={!isShown}>
+                <View argument={visited[name]!} />
+              </main>
+            </Area.Provider>
+          );
+        })}
     </>
   );
 }
 
-function Identity({ endpoints, user, isWritable }: About) {
-  const [first = '', ...others] = endpoints;
+function Identity({ endpoints, user, isWritable, source }: About) {
+  const [first = '', ...others] = source === undefined ? endpoints : [];
   return (
     <>
       <span class="where" title={endpoints.join('\n')}>

@@ -19,6 +19,7 @@ import {
   type Tunnels,
 } from '../../platform/tunnels.ts';
 import { STATUS_FILE } from '../../wire/backup-status-files.ts';
+import { Problem } from '../../terminal/problem.ts';
 import { finish, type Finished, type Kubectl } from '../kubectl.ts';
 import { reachablePod } from '../member-pod.ts';
 import { startApiProxy } from './api-proxy.ts';
@@ -91,6 +92,18 @@ export async function openSession(options: SessionOptions): Promise<Session | un
   };
 }
 
+/** @throws Problem when no member pod can be reached */
+export async function requireSession(
+  target: SessionOptions & { commandLine(command: string): string },
+  isPeer = false,
+): Promise<Session> {
+  const session = await openSession({ ...target, isPeer });
+  if (session !== undefined) return session;
+  throw new Problem(
+    `No pod of ${target.name} is running on a reachable node: see ${target.commandLine('status')}`,
+  );
+}
+
 function tunnelsOf(
   directory: string,
   { name, kubectl: { namespace } }: SessionOptions,
@@ -127,7 +140,11 @@ const commandOf = (args: readonly string[]): string[] => [
   ...args,
 ];
 
-async function attach(args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
+/** Runs `binnacle` on the user's terminal, and returns the exit status. */
+export async function attach(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv = { ...process.env, BINNACLE_CALLED_AS: 'binnacle' },
+): Promise<number> {
   const child = spawn(process.execPath, commandOf(args), { env, stdio: 'inherit' });
   // A terminal sends Ctrl-C to both processes, and a second one would end the command at once.
   process.on('SIGINT', () => process.stdin.isTTY || child.kill('SIGINT'));

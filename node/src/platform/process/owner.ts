@@ -1,14 +1,11 @@
-// Ends a temporary member, and deletes its decrypted data, if the command that started it is killed.
-import { rmSync } from 'node:fs';
+// Ends a temporary member if the command that started it is killed.
 
-/** Names the directory. The command keeps the member's standard input open while it lives. */
-export const TEMPORARY_DIRECTORY_VARIABLE = 'TEMPORARY_MEMBER_DIRECTORY';
+/** `read-only` or `writable`. The command keeps the member's standard input open while it lives. */
+export const TEMPORARY_MEMBER_VARIABLE = 'TEMPORARY_MEMBER';
+
+export const isReadOnlyCopy = (): boolean => process.env[TEMPORARY_MEMBER_VARIABLE] === 'read-only';
 
 export function endWithOwner(): void {
-  const directory = process.env[TEMPORARY_DIRECTORY_VARIABLE];
-  if (directory === undefined) return;
-  process.stdin.resume().on('close', () => {
-    rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
-    process.exit(1);
-  });
+  if (process.env[TEMPORARY_MEMBER_VARIABLE] === undefined) return;
+  process.stdin.resume().on('close', () => process.exit(1));
 }

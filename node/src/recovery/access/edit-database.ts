@@ -2,14 +2,23 @@
 // that all members get the same data, whatever version they run.
 import { AuthRecords } from '../../auth/index.ts';
 import { retireLeases } from '../../lease/index.ts';
+import { keepEpoch } from '../../server/index.ts';
 import { tool, withBackend } from '../offline/world.ts';
 import type { AuthSummary } from '../point-in-time/restored-state.ts';
 import { restoreAccess, type TargetAccess } from './restored-access.ts';
 
-/** @throws Error if nobody could log in */
-export function editDatabase(database: string, access: TargetAccess): Promise<AuthSummary> {
+/**
+ * @param epoch that of the running cluster
+ * @throws Error if nobody could log in
+ */
+export function editDatabase(
+  database: string,
+  access: TargetAccess,
+  epoch = 0,
+): Promise<AuthSummary> {
   return withBackend(tool(), database, (backend) => {
     retireLeases(backend);
+    keepEpoch(backend.bucket('meta'), epoch);
     return restoreAccess(new AuthRecords(backend), access);
   });
 }

@@ -1,12 +1,14 @@
-// Reads compressed snapshots: zip as k3s, RKE2 and RKE write it, gzip and zstd. The content
-// decides, not the file name.
+// Reads compressed and encrypted snapshots: zip as k3s, RKE2 and RKE write it, gzip, zstd, and
+// Binnacle's encryption. The content decides, not the file name.
 import { createReadStream, createWriteStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
-import { withTemporaryDirectory } from '../../backup/temporary-directory.ts';
+import type { SealingKey } from '../../backup/index.ts';
+import { databaseBytesOf, type Progress } from './snapshot-file.ts';
+import { withTemporaryDirectory } from '../../platform/temporary-directory.ts';
 import { codeOf, messageOf } from '../../base/index.ts';
 import type { ZipEntry } from './zip.ts';
 
@@ -25,7 +27,7 @@ const HEAD_BYTES = 512;
 const MAX_LISTED_NAMES = 10;
 
 const ENCRYPTED =
-  'it is an encrypted backup. Put it in a directory with its manifest, and pass that directory and --encryption-key-file to `binnacle restore --from`';
+  'it is an encrypted backup. Pass it with --encryption-key-file to `binnacle restore --from` or `binnacle backup open`';
 
 type Format = keyof typeof SIGNATURES;
 
@@ -37,20 +39,10 @@ export async function withDecompressed<T>(
   path: string,
   work: (file: string) => Promise<T>,
 ): Promise<T> {
-  const format = await formatOf(path);
-  if (format === undefined) return work(path);
-  if (format === 'encrypted') throw new Error(`cannot read ${path}: ${ENCRYPTED}`);
+  if ((await formatOf(path)) === undefined) return work(path);
   return withTemporaryDirectory('binnacle-snapshot-', async (directory) => {
     const copy = join(directory, 'snapshot');
-    try {
-      await decompress(path, format, copy);
-    } catch (error) {
-      const reason =
-        codeOf(error) === 'ENOSPC'
-          ? `${tmpdir()} is full. Set TMPDIR to a directory with space for the database`
-          : messageOf(error);
-      throw new Error(`cannot read the ${format} file ${path}: ${reason}`, { cause: error });
-    }
+    await unpack(path, copy, { key: undefined });
     try {
       return await work(copy);
     } catch (error) {
@@ -58,6 +50,32 @@ export async function withDecompressed<T>(
       throw error;
     }
   });
+}
+
+interface UnpackOptions {
+  readonly key: SealingKey | undefined;
+  readonly progress?: Progress;
+}
+
+/**
+ * Writes the content of a compressed or encrypted file to `copy`. Returns false for any other file.
+ * @throws Error that names `path`
+ */
+export async function unpack(path: string, copy: string, options: UnpackOptions): Promise<boolean> {
+  const format = await formatOf(path);
+  if (format === undefined) return false;
+  if (format === 'encrypted' && options.key === undefined)
+    throw new Error(`cannot read ${path}: ${ENCRYPTED}`);
+  try {
+    await decompress(path, format, copy, options);
+    return true;
+  } catch (error) {
+    const reason =
+      codeOf(error) === 'ENOSPC'
+        ? `${tmpdir()} is full. Set TMPDIR to a directory with space for the database`
+        : messageOf(error);
+    throw new Error(`cannot read the ${format} file ${path}: ${reason}`, { cause: error });
+  }
 }
 
 /**
@@ -80,8 +98,15 @@ export async function* requirePlain(content: AsyncIterable<Buffer>): AsyncGenera
   }
 }
 
-async function decompress(path: string, format: Format, copy: string): Promise<void> {
+async function decompress(
+  path: string,
+  format: Format,
+  copy: string,
+  { key, progress = (content) => content }: UnpackOptions,
+): Promise<void> {
   const target = () => createWriteStream(copy, { mode: 0o600 });
+  const reading = { title: `reading ${path}`, totalBytes: (await stat(path)).size };
+  const content = () => progress(createReadStream(path, { highWaterMark: 1 << 20 }), reading);
   if (format === 'zip') {
     const { withZipEntries } = await import('./zip.ts');
     await withZipEntries(path, async (entries) =>
@@ -89,7 +114,12 @@ async function decompress(path: string, format: Format, copy: string): Promise<v
     );
   } else if (format === 'gzip' || format === 'zstd') {
     const decoder = format === 'gzip' ? createGunzip() : createZstdDecompress();
-    await pipeline(createReadStream(path), decoder, target());
+    await pipeline(content(), decoder, target());
+  } else if (format === 'encrypted' && key !== undefined) {
+    const { open: decrypt, head } = await (await import('./sealed-file.ts')).sealedFile(path, key);
+    if (formatOfHead(head) === 'zstd')
+      await pipeline(decrypt(content()), createZstdDecompress(), target());
+    else await pipeline(decrypt(content()), target());
   } else {
     throw new Error(
       'only gzip, zip and zstd compression are supported; extract the snapshot first',
@@ -123,6 +153,12 @@ async function isDatabase(content: AsyncIterable<Buffer>): Promise<boolean> {
     if (head.length >= HEAD_BYTES) break;
   }
   return matches(head, BBOLT_SIGNATURE);
+}
+
+/** Whether the file needs no unpacking, and ends with a digest. */
+export async function isPlainSnapshot(path: string): Promise<boolean> {
+  const { size } = await stat(path);
+  return databaseBytesOf(size) < size && (await formatOf(path)) === undefined;
 }
 
 async function formatOf(path: string): Promise<Format | undefined> {

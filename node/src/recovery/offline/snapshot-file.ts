@@ -29,14 +29,28 @@ export async function appendDigest(file: string, { flush = false } = {}): Promis
  * @throws Error if the digest is missing or wrong, unless `skipHashCheck` is set
  */
 export async function readSnapshotFile(path: string, skipHashCheck: boolean): Promise<number> {
-  await using file = await open(path, 'r');
-  const { size } = await file.stat();
-  const hasDigest = size % SECTOR_BYTES === DIGEST_BYTES;
-  const databaseBytes = hasDigest ? size - DIGEST_BYTES : size;
+  const { size } = await stat(path);
+  const databaseBytes = databaseBytesOf(size);
   if (skipHashCheck) return databaseBytes;
-  if (!hasDigest) throw new Error('snapshot missing hash but --skip-hash-check=false');
+  if (databaseBytes === size) throw new Error('snapshot missing hash but --skip-hash-check=false');
+  await verifyDigest(path, databaseBytes);
+  return databaseBytes;
+}
+
+export const databaseBytesOf = (fileBytes: number): number =>
+  fileBytes % SECTOR_BYTES === DIGEST_BYTES ? fileBytes - DIGEST_BYTES : fileBytes;
+
+/** @throws Error if the digest after the database is wrong */
+export async function verifyDigest(
+  path: string,
+  databaseBytes: number,
+  withProgress: Progress = (content) => content,
+): Promise<void> {
+  await using file = await open(path, 'r');
   const sha256 = createHash('sha256');
-  for await (const chunk of chunksOf(file, databaseBytes)) sha256.update(chunk);
+  const reading = { title: `reading ${path}`, totalBytes: databaseBytes };
+  for await (const chunk of withProgress(chunksOf(file, databaseBytes), reading))
+    sha256.update(chunk);
   const wanted = Buffer.alloc(DIGEST_BYTES);
   await file.read(wanted, 0, DIGEST_BYTES, databaseBytes);
   const actual = sha256.digest();
@@ -45,7 +59,6 @@ export async function readSnapshotFile(path: string, skipHashCheck: boolean): Pr
       `${path}: expected sha256 ${wanted.toString('hex')}, got ${actual.toString('hex')}`,
     );
   }
-  return databaseBytes;
 }
 
 /** Passes the content through, and may show how much of it has been copied. */

@@ -22,6 +22,8 @@ export interface LogTarget {
 
 export interface RestorePoint {
   readonly backup: Manifest;
+  /** Set for a snapshot file or a data directory, which `backup` stands for. */
+  readonly title?: string;
   /** Undefined when the backup is restored as it is. */
   readonly log: LogTarget | undefined;
   /** The restored data has at least this revision. */

@@ -2,14 +2,8 @@
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { timestampOf } from '../../apply/index.ts';
-import {
-  SILENT_LOGGER,
-  messageOf,
-  sizeText,
-  type DiskFile,
-  type OpenMode,
-} from '../../base/index.ts';
-import { RealDisk, realWorld } from '../../platform/index.ts';
+import { SILENT_LOGGER, messageOf, sizeText } from '../../base/index.ts';
+import { UnsyncedDisk, realWorld } from '../../platform/index.ts';
 import { Replay, SnapshotError, placeSnapshot, type ReplayLimit } from '../../server/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
 import type { Point } from '../../backup/archive/names.ts';
@@ -17,7 +11,7 @@ import { readEntries, type TimelineLog } from '../../backup/archive/reader.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 import { readSnapshot } from '../../backup/read-backup.ts';
-import { withTemporaryDirectory } from '../../backup/temporary-directory.ts';
+import { withTemporaryDirectory } from '../../platform/temporary-directory.ts';
 import { timeText, type ArchiveSource } from '../../backup/archive/ranges.ts';
 
 /**
@@ -37,11 +31,11 @@ export async function downloadDatabase(
     await placeSnapshot(world, content, path);
   } catch (error) {
     if (error instanceof SnapshotError) throw new BackupError('Damaged', messageOf(error));
-    throw explained(error, path);
+    throw explainFullDisk(error, path);
   }
 }
 
-function explained(error: unknown, path: string): unknown {
+export function explainFullDisk(error: unknown, path: string): unknown {
   if (isBackupError(error) || !messageOf(error).includes('ENOSPC')) return error;
   const advice = path.startsWith(tmpdir()) ? ', or set TMPDIR to a larger disk' : '';
   return new BackupError(
@@ -51,18 +45,7 @@ function explained(error: unknown, path: string): unknown {
   );
 }
 
-/**
- * An interrupted replay starts over, so its commits need not be durable. A restored member syncs
- * the finished file.
- */
-class UnsyncedDisk extends RealDisk {
-  override async open(path: string, mode: OpenMode): Promise<DiskFile> {
-    const file = await super.open(path, mode);
-    file.datasync = () => Promise.resolve();
-    return file;
-  }
-}
-
+/** An interrupted replay starts over, and a restored member syncs the finished file. */
 export async function withDatabase<T>(
   path: string,
   work: (replay: Replay) => Promise<T>,
@@ -75,7 +58,7 @@ export async function withDatabase<T>(
     );
     return await work(replay).finally(() => replay.close());
   } catch (error) {
-    throw explained(error, path);
+    throw explainFullDisk(error, path);
   }
 }
 

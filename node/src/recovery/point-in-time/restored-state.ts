@@ -4,7 +4,7 @@ import type { Replay } from '../../server/index.ts';
 import { AlarmType } from '../../wire/gen/rpc.ts';
 import { BackupError } from '../../backup/errors.ts';
 import { readSnapshot } from '../../backup/read-backup.ts';
-import { withTemporaryDirectory } from '../../backup/temporary-directory.ts';
+import { withTemporaryDirectory } from '../../platform/temporary-directory.ts';
 import type { ArchiveSource } from '../../backup/archive/ranges.ts';
 import { appendDigest, type SnapshotFile } from '../offline/snapshot-file.ts';
 import { downloadDatabase, replayLog, withBackupOpen, withDatabase } from './replay-log.ts';

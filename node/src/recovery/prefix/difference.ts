@@ -1,22 +1,11 @@
 // Compares selected keys at a restore point with the running cluster.
-import {
-  NO_LEASE,
-  bytesFromLatin1,
-  equalBytes,
-  latin1FromBytes,
-  present,
-  type LeaseId,
-} from '../../base/index.ts';
-import type { Client, KeyValue } from '../../client/index.ts';
+import { NO_LEASE, bytesFromLatin1, equalBytes, type LeaseId } from '../../base/index.ts';
+import type { Client } from '../../client/index.ts';
 import type { Replay } from '../../server/index.ts';
+import type { KeyValue } from '../../wire/gen/kv.ts';
+import { clusterReader, pairsOf, storeReader, type KeyPair } from './key-pairs.ts';
 import { isEncrypted, metadataOf, ownersFirst, type ObjectMetadata } from './kubernetes-objects.ts';
-import {
-  kubernetesRoot,
-  rangesOf,
-  type FirstKey,
-  type SelectedRange,
-  type KeySelection,
-} from './selection.ts';
+import { kubernetesRoot, type KeySelection } from './selection.ts';
 
 /** The state at the restore point. */
 export type PastState = Pick<Replay, 'store' | 'leaseTable'>;
@@ -49,8 +38,8 @@ interface Sortable extends KeyDifference {
   readonly pastRevision: number;
 }
 
-const PAGE_KEYS = 500;
-const READ_TIMEOUT_MS = 60_000;
+/** Each key can need a query of its lease, and those run together. */
+const BATCH = { keys: 128, bytes: 4 * 1024 * 1024 };
 
 /**
  * Changes nothing.
@@ -61,9 +50,16 @@ export async function differenceOf(
   client: Client,
   selection: KeySelection,
 ): Promise<Difference> {
-  const comparison = new Comparison(past, client, kubernetesRoot(selection));
-  for (const range of await rangesOf(selection, [firstKeyIn(past), firstKeyAt(client)]))
-    await comparison.add(range);
+  const comparison = new Comparison(client, kubernetesRoot(selection));
+  let batch: KeyPair[] = [];
+  let bytes = 0;
+  for await (const pair of pairsOf(storeReader(past), clusterReader(client), selection)) {
+    bytes += (pair.before?.value.length ?? 0) + (pair.after?.value.length ?? 0);
+    if (batch.push(pair) < BATCH.keys && bytes < BATCH.bytes) continue;
+    await comparison.add(batch);
+    [batch, bytes] = [[], 0];
+  }
+  await comparison.add(batch);
   return {
     keys: writeOrder(comparison.found, kubernetesRoot(selection)),
     unchanged: comparison.unchanged,
@@ -90,30 +86,29 @@ class Comparison {
   readonly found: Sortable[] = [];
   unchanged = 0;
   liveLocks = 0;
-  private readonly past: PastState;
   private readonly client: Client;
   private readonly kubernetesRoot: string;
   private readonly expired = new Map<LeaseId, boolean>([[NO_LEASE, false]]);
 
-  constructor(past: PastState, client: Client, root: string) {
-    this.past = past;
+  constructor(client: Client, root: string) {
     this.client = client;
     this.kubernetesRoot = root;
   }
 
-  async add({ from, to }: SelectedRange): Promise<void> {
-    const start = bytesFromLatin1(from);
-    const rangeEnd = bytesFromLatin1(to);
-    const { kvs } = this.past.store.range(start, rangeEnd, { keysOnly: true });
-    const missing = new Set(kvs.map(({ key }) => latin1FromBytes(key)));
-    const options = { rangeEnd, pageSize: PAGE_KEYS, timeoutMs: READ_TIMEOUT_MS };
-    for await (const now of this.client.getAll(start, options)) {
-      const key = latin1FromBytes(now.key);
-      if (missing.delete(key)) await this.compare(key, now);
-      else if (isLockKey(key, now.lease)) this.liveLocks++;
-      else this.addCreated(key, now);
+  async add(pairs: readonly KeyPair[]): Promise<void> {
+    const leases = pairs.flatMap(({ before, after }) =>
+      before === undefined || before.lease === after?.lease ? [] : [before.lease],
+    );
+    await Promise.all(
+      [...new Set(leases).difference(this.expired)].map(async (id) =>
+        this.expired.set(id, !(await leaseExists(this.client, id))),
+      ),
+    );
+    for (const { key, before, after } of pairs) {
+      if (before !== undefined) this.compare(key, before, after);
+      else if (isLockKey(key, after!.lease)) this.liveLocks++;
+      else this.addCreated(key, after!);
     }
-    for (const key of missing) await this.compare(key, undefined);
   }
 
   private addCreated(key: string, { modRevision }: KeyValue): void {
@@ -129,9 +124,8 @@ class Comparison {
     });
   }
 
-  private async compare(key: string, now: KeyValue | undefined): Promise<void> {
-    const then = present(pastValue(this.past, key), 'a listed key has a value');
-    const hasExpiredLease = then.lease !== now?.lease && (await this.isExpired(then.lease));
+  private compare(key: string, then: KeyValue, now: KeyValue | undefined): void {
+    const hasExpiredLease = then.lease !== now?.lease && this.expired.get(then.lease) === true;
     // The same value under a new lease was registered again by its owner.
     const isSameLease = then.lease === now?.lease || hasExpiredLease;
     if (now !== undefined && isSameLease && equalBytes(then.value, now.value)) {
@@ -152,12 +146,6 @@ class Comparison {
       isEncrypted: isEncrypted(then.value),
       metadata: key.startsWith(this.kubernetesRoot) ? metadataOf(then.value) : undefined,
     });
-  }
-
-  private async isExpired(id: LeaseId): Promise<boolean> {
-    const isExpired = this.expired.get(id) ?? !(await leaseExists(this.client, id));
-    this.expired.set(id, isExpired);
-    return isExpired;
   }
 }
 
@@ -181,20 +169,4 @@ function writeOrder(keys: Sortable[], root: string): KeyDifference[] {
     reversed.push(one);
   }
   return [...waiting, ...reversed.reverse()];
-}
-
-function firstKeyIn({ store }: PastState): FirstKey {
-  return ({ from, to }) => {
-    const options = { limit: 1, keysOnly: true };
-    const [first] = store.range(bytesFromLatin1(from), bytesFromLatin1(to), options).kvs;
-    return Promise.resolve(first && latin1FromBytes(first.key));
-  };
-}
-
-function firstKeyAt(client: Client): FirstKey {
-  return async ({ from, to }) => {
-    const options = { rangeEnd: bytesFromLatin1(to), limit: 1, keysOnly: true };
-    const [first] = (await client.range(bytesFromLatin1(from), options)).kvs;
-    return first && latin1FromBytes(first.key);
-  };
 }

@@ -48,12 +48,16 @@ export function matcherOf(selection: KeySelection): (key: string) => boolean {
   };
 }
 
-/** The selection as sorted, disjoint ranges. Resource types are discovered in each of `stores`. */
+/**
+ * The selection as sorted, disjoint ranges. Resource types are discovered in each of `stores`. An
+ * empty selection has every key.
+ */
 export async function rangesOf(
   selection: KeySelection,
   stores: readonly FirstKey[],
 ): Promise<SelectedRange[]> {
   const prefixes = selection.prefixes.map(latin1);
+  if (prefixes.length + selection.namespaces.length === 0) return [{ from: '\0', to: UNBOUNDED }];
   for (const firstKey of selection.namespaces.length === 0 ? [] : stores)
     for (const resource of await resourcePrefixes(kubernetesRoot(selection), firstKey))
       prefixes.push(...selection.namespaces.map((name) => `${resource}${name}/`));

@@ -179,9 +179,12 @@ class BatchWriter {
   }
 
   private async withLeases(batch: readonly Write[]): Promise<Write[]> {
-    for (const { lease } of batch)
-      if (lease !== NO_LEASE && !this.leases.has(lease))
-        this.leases.set(lease, await this.findOrGrant(lease));
+    const unknown = new Set(batch.map(({ lease }) => lease)).difference(this.leases);
+    await Promise.all(
+      [...unknown]
+        .filter((id) => id !== NO_LEASE)
+        .map(async (id) => this.leases.set(id, await this.findOrGrant(id))),
+    );
     return batch.flatMap((write) => {
       if (this.leases.get(write.lease) !== false) return [write];
       if (this.policy.expiredLeases === 'detach') return [{ ...write, lease: NO_LEASE }];
@@ -193,7 +196,6 @@ class BatchWriter {
   private async findOrGrant(id: LeaseId): Promise<boolean> {
     if (this.policy.expiredLeases !== 'regrant') return leaseExists(this.client, id);
     const { ttlSeconds } = present(this.past.leaseTable.lookup(id), 'an attached lease exists');
-    if (await leaseExists(this.client, id)) return true;
     await this.client.leases.grant(ttlSeconds, { id }).catch((error: unknown) => {
       if (!isEtcdError(error, 'LeaseExist')) throw error;
     });

@@ -1,10 +1,15 @@
 // Opens or creates a member's WAL, backend, membership and raft state.
 import { resolve } from 'node:path';
-import { salvageOrReplace, formatId } from '../../base/index.ts';
+import { salvageOrReplace, formatId, type Disk } from '../../base/index.ts';
 import { SnapshotFiles, Wal, removeLog } from '../../storage/index.ts';
 import { encode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
-import { ConfigError, dataPaths, type DataPaths } from '../../server-flags/index.ts';
+import {
+  ConfigError,
+  dataPaths,
+  type DataPaths,
+  type ServerConfig,
+} from '../../server-flags/index.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
 import { readLostState, saveLostState } from '../../integrity/index.ts';
 import { findData } from './found-data.ts';
@@ -43,16 +48,26 @@ export async function bootstrap(options: BootstrapOptions): Promise<Bootstrapped
   return createMember(options, paths);
 }
 
+/**
+ * For a member without a log.
+ * @throws ConfigError
+ */
+export async function assertMayBootstrap(disk: Disk, config: ServerConfig): Promise<void> {
+  if (config.initialClusterState !== 'new') return;
+  const { dataDir } = dataPaths(config);
+  if (config.forbidBootstrap) {
+    throw new ConfigError(
+      `not bootstrapping an empty cluster: ${resolve(dataDir)} has no data, and --forbid-bootstrap (ETCD_FORBID_BOOTSTRAP) is set. Start the member with all of its previous flags, especially --data-dir, --name and --config-file. To create a new cluster, remove the setting`,
+    );
+  }
+  await rejectMisplacedData(disk, dataDir, config.name);
+}
+
 /** Creates a member that has no log, by bootstrapping a cluster or joining one. */
 async function createMember(options: BootstrapOptions, paths: DataPaths): Promise<Bootstrapped> {
   const { config, world, logger } = options;
   const isNew = config.initialClusterState === 'new';
-  if (isNew && config.forbidBootstrap) {
-    throw new ConfigError(
-      `not bootstrapping an empty cluster: ${resolve(paths.dataDir)} has no data, and --forbid-bootstrap (ETCD_FORBID_BOOTSTRAP) is set. Start the member with all of its previous flags, especially --data-dir, --name and --config-file. To create a new cluster, remove the setting`,
-    );
-  }
-  if (isNew) await rejectMisplacedData(world.disk, paths.dataDir, config.name);
+  await assertMayBootstrap(world.disk, config);
   const bootstrapPlan = options.bootstrapPlan ?? (await planStart(options, paths));
   const metadata = encode(Metadata, {
     nodeId: bootstrapPlan.localId,

@@ -24,6 +24,7 @@ import { clientServices } from './client-services.ts';
 import {
   ETCD_VERSION,
   clientAddresses,
+  hostOf,
   isSecure,
   type ServerConfig,
 } from '../../server-flags/index.ts';
@@ -56,6 +57,7 @@ export interface ClientPortsDeps {
   readonly member: Member;
   readonly leases: LeaseForwarder;
   readonly failover: Failover;
+  readonly isReadOnly?: boolean;
   readonly health: HealthStatus;
   readonly metrics: Metrics;
   readonly certificates: Certificates;
@@ -99,6 +101,8 @@ export class ClientPorts {
       ...webOptions(deps.config),
       headroomBytes: () => deps.member.memory.budget.headroomBytes - deps.member.hub.heldBytes,
     });
+    deps.member.memory.returnedBytes = () =>
+      this.server.budget.heldBytes + deps.member.hub.batchBytes;
     this.metricsServer = this.newServer(
       (request, responder) => this.serveProbe(request, responder),
       { port: 'metrics' },
@@ -136,7 +140,7 @@ export class ClientPorts {
       const text = secure
         ? 'serving client traffic securely'
         : 'serving client traffic insecurely; this is strongly discouraged!';
-      this.deps.logger.info(text, { traffic: 'grpc+http', address: new URL(url).host });
+      this.deps.logger.info(text, { traffic: 'grpc+http', address: hostOf(url) });
     }
     this.isListening = true;
   }

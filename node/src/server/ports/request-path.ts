@@ -6,12 +6,14 @@ import { withPipeline, type PipelineDeps } from '../../policy/index.ts';
 import { learnerGuard } from '../member/learner-guard.ts';
 import type { Failover } from './failover.ts';
 import { limitLongCalls } from './long-calls.ts';
+import { rejectChanges } from './read-only.ts';
 import type { Member } from '../member/member.ts';
 
 export interface RequestPathDeps extends Omit<PipelineDeps, 'access'> {
   readonly member: Member;
   readonly failover: Failover;
   readonly tracing: Tracing | undefined;
+  readonly isReadOnly?: boolean;
 }
 
 /** Wraps a method's handler once, when the method is registered. */
@@ -27,6 +29,7 @@ export function requestPath(deps: RequestPathDeps): Wrapper {
     (method) => tracing?.method(method) ?? method,
     (method) => failover.intercept(method),
     (method) => interceptMethod(method, admit(member)),
+    (method) => (deps.isReadOnly ? interceptMethod(method, rejectChanges) : method),
     limitLongCalls(resourceShares(member.world.memory).longCalls),
   ];
   return (method) => interceptors.reduceRight((inner, wrap) => wrap(inner), method);

@@ -8,7 +8,7 @@ import type { Listing } from '../../../../node/src/backup/destinations/destinati
 import { BackupError, type SealingKey } from '../../../../node/src/backup/index.ts';
 import type { RestorePoint } from '../../../../node/src/recovery/index.ts';
 import { restoreNew } from '../../../../node/src/recovery/new-cluster/data-dirs.ts';
-import { withTemporaryDirectory } from '../../../../node/src/backup/temporary-directory.ts';
+import { withTemporaryDirectory } from '../../../../node/src/platform/temporary-directory.ts';
 import { MemoryDestination } from '../../../../node/src/backup/testing/memory-destination.ts';
 import { formatId, pause } from '../../../../node/src/base/index.ts';
 import { MemoryDisk } from '../../../../node/src/base/testing/memory-disk.ts';
