@@ -3,7 +3,12 @@ import { utf8FromText, type PromotionMark } from '../../base/index.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { writeMarker } from '../../storage/index.ts';
 import { CHECKPOINT, openStore } from '../../storage/mvcc/testing/checkpointed-store.ts';
-import { discardCheckpointWithoutMarker, setPromotion } from './promotion-mark.ts';
+import {
+  discardCheckpointWithoutMarker,
+  installationOf,
+  keepEpoch,
+  setPromotion,
+} from './promotion-mark.ts';
 
 const SETTINGS = { minDatabaseBytes: 1 };
 const MARK: PromotionMark = {
@@ -58,4 +63,15 @@ test('a promotion by this version keeps the checkpoint', async () => {
   setPromotion(backend.bucket('meta'), MARK);
   await discardCheckpointWithoutMarker(backend);
   expect(await disk.exists(CHECKPOINT)).toBe(true);
+});
+
+test('the epoch of restored data never falls', async () => {
+  const { backend } = await withCheckpoint(new MemoryDisk());
+  const reinstalled = { installation: { id: 'west', epoch: 0 }, state: { backend } };
+  setPromotion(backend.bucket('meta'), MARK);
+  const epochs = [0, 3, 2].map((replaced) => {
+    keepEpoch(backend.bucket('meta'), replaced);
+    return installationOf(reinstalled)?.epoch;
+  });
+  expect(epochs).toEqual([1, 3, 3]);
 });
