@@ -107,7 +107,7 @@ export class KubernetesSite extends Site {
 
   async ask(args: readonly string[]): Promise<Result> {
     await this.#deployed;
-    const PATH = `${dirname(serverBinary)}:${process.env['PATH']}`;
+    const PATH = `${dirname(serverBinary)}:${this.namespace.env.PATH}`;
     const options = { env: { ...this.namespace.env, PATH, NO_COLOR: '1' } };
     const { code, stdout, stderr } = await attempt(
       'kubectl',
