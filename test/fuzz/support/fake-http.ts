@@ -1,4 +1,5 @@
 // Fakes of node:http's request and response.
+import { EventEmitter } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 
@@ -19,7 +20,7 @@ export function fakeRequest(parts: RequestParts): IncomingMessage {
     headers: parts.headers,
     httpVersion: '1.1',
     complete: !parts.isCutOff,
-    socket: { remoteAddress: 'fuzz' },
+    socket: Object.assign(new EventEmitter(), { remoteAddress: 'fuzz' }),
   }) as unknown as IncomingMessage; // handlers use no more of it
 }
 

@@ -13,7 +13,8 @@ async function read(chunks: readonly Uint8Array[]): Promise<Item[] | 'rejected'>
     return items;
   } catch (error) {
     if (!(error instanceof ImportError)) throw error;
-    expectThat(/^Line \d+ of the file/.test(error.message), `names no line: ${error.message}`);
+    const { message } = error;
+    expectThat(/^(Line \d+ of the file|The input is empty)/.test(message), `no line: ${message}`);
     return 'rejected';
   }
 }
@@ -35,6 +36,8 @@ const FILES = [
   `[\n${KEY}\n]`,
   '{"key":"é\\n","valueBase64":"/w==","modRevision":2,"lease":"1f"}\n',
   '{"key":"user","value":"test"}\n\ufeff{"key":"a","value":""}',
+  '{"/config/a":"1","/config/b":"two"}',
+  '# settings\n/config/a: 1\n/config/b: |\n  two\n',
 ];
 
 export const target: Target = {
