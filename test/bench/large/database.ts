@@ -97,7 +97,7 @@ export async function evict(dataDir: string): Promise<void> {
   }
 }
 
-async function command(program: string, ...args: string[]): Promise<void> {
+export async function command(program: string, ...args: string[]): Promise<void> {
   const { code, stderr } = await run(program, args, { timeoutMs: LONG_TIMEOUT_MS });
   if (code !== 0) throw new Error(`${program} ${args.join(' ')}: ${stderr}`);
 }
