@@ -2,13 +2,8 @@
 // `binnacle backup`.
 import { backupSelector } from '../terminal/arguments.ts';
 import { UsageError } from '../terminal/errors.ts';
-import {
-  boolFlag,
-  repeatableFlag,
-  textFlag,
-  type FlagSpec,
-  type Flags,
-} from '../terminal/flags.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
+import { SELECTION_FLAGS } from '../terminal/point-flags.ts';
 import { WRITE_OUT } from '../terminal/output.ts';
 import type { Command } from '../terminal/program.ts';
 import type { Task } from './task.ts';
@@ -19,16 +14,6 @@ interface BackupCommand extends Omit<Command, 'run'> {
   readonly taskOf: (args: readonly string[], flags: Flags) => Task;
 }
 
-/** Of `restore` and `backup changes`. */
-export const KEY_FLAGS: readonly FlagSpec[] = [
-  repeatableFlag('prefix', 'Only the keys with this prefix. Can be repeated.'),
-  repeatableFlag(
-    'kubernetes-namespace',
-    'Only the objects of this namespace, in a store that kube-apiserver uses. Can be repeated.',
-  ),
-  textFlag('kubernetes-prefix', '/registry', 'The --etcd-prefix of that kube-apiserver.'),
-];
-
 export const SECONDARY = boolFlag(
   'secondary',
   'Use backup.secondary instead of backup.destination.',
@@ -37,7 +22,7 @@ export const SECONDARY = boolFlag(
 export const TIMELINE = textFlag('timeline', '', 'Timeline to use when several match.');
 
 const CHANGES_FLAGS: readonly FlagSpec[] = [
-  ...KEY_FLAGS,
+  ...SELECTION_FLAGS,
   textFlag('since', '', 'Start of the range: RFC 3339 with a zone, or a duration ago such as 30m.'),
   textFlag('until', '', 'End of the range. Defaults to the end of the archive.'),
   TIMELINE,

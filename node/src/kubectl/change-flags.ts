@@ -2,7 +2,8 @@
 import { backupSelector } from '../terminal/arguments.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
-import { KEY_FLAGS, SECONDARY, TIMELINE, givenFlags } from './backup-commands.ts';
+import { SELECTION_FLAGS } from '../terminal/point-flags.ts';
+import { SECONDARY, TIMELINE, givenFlags } from './backup-commands.ts';
 import { rejectUrlCredentials } from './job-secret.ts';
 
 /** Flags of commands that make changes. */
@@ -36,7 +37,7 @@ const RESTORE_OPTIONS: readonly FlagSpec[] = [
     '',
     'NAMESPACE/NAME of the cluster whose backups to restore. Defaults to this cluster.',
   ),
-  ...KEY_FLAGS,
+  ...SELECTION_FLAGS,
   textFlag(
     'on-conflict',
     '',

@@ -32,7 +32,7 @@ export async function withOpenedCopy(
   note(`opening ${title}`);
   const serve = async (member: TemporaryMember): Promise<void> => {
     const { header } = await member.client.maintenance.status(member.endpoint);
-    // Before anything is printed, so that whoever reads it can stop the command at once.
+    // Handle signals before printing, because a script may stop the command after the first line.
     const stopped = aborted(interruption());
     await work({
       ...member,

@@ -5,6 +5,8 @@ import { NO_RECORD, type RevisionPool } from './revision-pool.ts';
 
 /** The records between two shortcuts. Each shortcut takes 8 bytes. */
 const STRIDE = 32;
+/** Most reads are of recent revisions, and must not pay for building the shortcuts. */
+const STEPS_BEFORE_SHORTCUTS = 2 * STRIDE;
 
 export class ChainSearch {
   private readonly pool: RevisionPool;
@@ -20,7 +22,7 @@ export class ChainSearch {
     const { pool } = this;
     let record = slot;
     for (let steps = 0; record !== NO_RECORD && pool.mainOf(record) > main; steps++) {
-      if (steps === 2 * STRIDE) record = this.skip(slot, record, main);
+      if (steps === STEPS_BEFORE_SHORTCUTS) record = this.skip(slot, record, main);
       record = pool.olderOf(record);
     }
     return record;
