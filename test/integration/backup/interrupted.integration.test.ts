@@ -34,7 +34,7 @@ test.each(['SIGTERM', 'SIGKILL'] as const)('%s leaves no member and no data', as
     run.kill(signal);
     await once(run, 'exit');
     await eventually('its end', () => members().length === 0);
-    expect(readdirSync(temporary)).toEqual([]);
+    await expect.poll(() => readdirSync(temporary)).toEqual([]);
   } finally {
     for (const line of members()) process.kill(Number.parseInt(line, 10), 'SIGKILL');
     await cluster.stop();
