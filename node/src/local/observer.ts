@@ -46,17 +46,20 @@ interface Reading {
 
 const CALL_TIMEOUT_MS = 5000;
 const RECONNECT_DELAY_MS = 1000;
-const STATES_TIMEOUT_MS = 900;
+/** For a display that refreshes every second. */
+const POLL_TIMEOUT_MS = 900;
 const ROLE_STATES = ['standby', 'standby-stalled', 'stepped-down'];
 
 /** Keeps one client per member, so that a login never depends on another member. */
 export class Observer {
   private readonly paths: Paths;
+  private readonly pollTimeoutMs: number;
   private readonly clients = new Map<string, Client>();
   private readonly readings = new Map<string, Reading>();
 
-  constructor(paths: Paths) {
+  constructor(paths: Paths, pollTimeoutMs = POLL_TIMEOUT_MS) {
     this.paths = paths;
+    this.pollTimeoutMs = pollTimeoutMs;
   }
 
   /** A client whose only endpoint is that member. */
@@ -126,7 +129,7 @@ export class Observer {
     const { tls } = clientOptionsOf(accessTo(this.paths, state));
     const reports = state.members.map(async (member) => {
       const url = clientUrl(state, member);
-      const report = await readStates(url, tls, STATES_TIMEOUT_MS).catch(() => undefined);
+      const report = await readStates(url, tls, this.pollTimeoutMs).catch(() => undefined);
       return { name: member.name, report };
     });
     return Promise.all(reports);
@@ -154,7 +157,8 @@ export class Observer {
   private async query(state: ClusterState, member: MemberState, withMetrics: boolean) {
     try {
       const { tls } = clientOptionsOf(accessTo(this.paths, state));
-      return await pollMember(member.name, this.client(state, member.name), tls, withMetrics);
+      const client = this.client(state, member.name);
+      return await pollMember(member.name, client, tls, withMetrics, this.pollTimeoutMs);
     } catch {
       return {}; // its certificates cannot be read
     }

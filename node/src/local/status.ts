@@ -19,6 +19,8 @@ import { isStandby, requireState, type ClusterState } from './state.ts';
 import { renderTable } from './table.ts';
 
 const RATE_INTERVAL_MS = 500;
+/** Includes the handshake. No later poll corrects a slow member that was shown as starting. */
+const POLL_TIMEOUT_MS = 3_000;
 
 /**
  * @returns false if the cluster is not running
@@ -29,7 +31,7 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
   const run = readRun(paths);
   const supervisor = await runningSupervisor(paths, run);
   const pids = runningMembers(paths, run);
-  const observer = new Observer(paths);
+  const observer = new Observer(paths, POLL_TIMEOUT_MS);
   const follows = supervisor !== undefined && isStandby(state);
   const look = () =>
     observer.poll(state, (name) => ({ pid: pids.get(name), isStandby: follows }), !asJson);

@@ -9,20 +9,18 @@ import { ResponseHeader, StatusResponse } from '../wire/gen/rpc.ts';
 /** Metrics report only whether there is a leader, not its ID. */
 const SOME_LEADER = 2n ** 64n - 1n;
 
-const TIMEOUT_MS = 900;
-
 /** Both results are undefined if the member does not respond. */
 export async function pollMember(
   name: string,
   client: Client,
   tls: TlsOptions | undefined,
   withMetrics: boolean,
+  timeoutMs: number,
 ): Promise<{ status?: StatusResponse | undefined; metrics?: string | undefined }> {
   const [url = ''] = client.endpoints;
-  const call = { timeoutMs: TIMEOUT_MS };
-  const reported = await client.maintenance.status(url, call).catch(() => undefined);
+  const reported = await client.maintenance.status(url, { timeoutMs }).catch(() => undefined);
   if (reported !== undefined && !withMetrics) return { status: reported };
-  const metrics = await readMetrics(url, tls, TIMEOUT_MS).catch(() => undefined);
+  const metrics = await readMetrics(url, tls, timeoutMs).catch(() => undefined);
   const status = reported ?? statusFromMetrics(metrics ?? '');
   const audit = auditFailureIn(metrics ?? '');
   if (status === undefined || audit === undefined) return { status, metrics };

@@ -1,6 +1,7 @@
 // Edits of cluster.yaml, as the user of a cluster in the background sees them.
 import * as fs from 'node:fs';
 import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startProject, type Project } from './project.ts';
 
@@ -39,6 +40,15 @@ test('raising tls.caGeneration replaces the CA, and status lists what has no eff
     members: [{ role: 'leader' }],
     configuration: { state: 'applied', notes: [expect.stringContaining('storage.class')] },
   });
+});
+
+test('status waits for a member that responds slowly', async () => {
+  const pid = project.running().pids['m1']!;
+  process.kill(pid, 'SIGSTOP');
+  const status = project.binnacle('status', '--json');
+  await sleep(3_000);
+  process.kill(pid, 'SIGCONT');
+  expect(JSON.parse((await status).stdout).members).toMatchObject([{ role: 'leader' }]);
 });
 
 test('top takes --json', async () => {
