@@ -54,7 +54,7 @@ export async function checkUnhealthy(world: World, site: Site): Promise<void> {
 const logWait = (world: World, site: Site): void =>
   world.log(`until ${site.commandLine(['doctor'])} >/dev/null; do sleep 2; done`);
 
-async function becomesHealthy(world: World, site: Site): Promise<void> {
+export async function becomesHealthy(world: World, site: Site): Promise<void> {
   logWait(world, site);
   let adviceMs = Date.now() + PATIENCE_MS;
   await until('status', `doctor to be content with ${site.name}`, async () => {

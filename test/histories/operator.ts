@@ -6,6 +6,7 @@ import { PERMISSIONS, type Result, type Settings, type Site } from './site.ts';
 import type { World } from './world.ts';
 
 const ATTEMPTS = 4;
+export const OWN_BACKUPS = { from: { destination: { kind: 'backup' } } } as const;
 
 export async function applied(site: Site): Promise<void> {
   if (site.appliedSettings !== site.settings)
@@ -73,13 +74,17 @@ export async function followAdvice(world: World, site: Site, text: string): Prom
     site.write({ standby: { ...standby, stepDownFor: undefined } });
   else if (text.includes('Declare a client'))
     site.write({ clients: { extra: { credentialGeneration: 1, permissions: PERMISSIONS } } });
-  else if (
+  else if (text.includes('without the standby section') && site.role === 'primary') {
+    await site.run('stop');
+    site.write({ bootstrap: OWN_BACKUPS, standby: undefined });
+    await start(world, site);
+  } else if (
     /bootstrap(\.|: \{ )from/.test(text) &&
     bootstrap === undefined &&
     site.role === 'primary'
   )
     site.write({
-      bootstrap: { from: { destination: { kind: 'backup' } } },
+      bootstrap: OWN_BACKUPS,
       ...(text.includes('remove its `standby` section') && { standby: undefined }),
     });
   else if (text.includes('standby.from') && primary !== undefined && primary !== site)

@@ -1,9 +1,9 @@
 // What happens to a site, and what its operator does about it.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { checkUnhealthy } from '../checks.ts';
+import { becomesHealthy, checkUnhealthy } from '../checks.ts';
 import { until } from '../invariants.ts';
 import { contains } from '../model.ts';
-import { archived, insist, start } from '../operator.ts';
+import { OWN_BACKUPS, archived, insist, start } from '../operator.ts';
 import type { World } from '../world.ts';
 import { backUp } from '../steps/data.ts';
 import { hasThree, isArchived, isInUse, isPrimary, pick, type Steps } from '../steps/step.ts';
@@ -30,9 +30,11 @@ async function lose(
   for (const peer of world.peersOf(site)) if (peer !== site) await site.copySeed(peer);
   // With this setting, the recovery must need no operator.
   if (choice % 2 === 1 && site.settings.standby === undefined) {
-    site.write({ bootstrap: { from: { destination: { kind: 'backup' } } } });
+    site.write({ bootstrap: OWN_BACKUPS });
     await site.run('up', '--detach');
   } else await start(world, site);
+  // The settings of an earlier move make a new installation a standby.
+  if (site.settings.standby?.from !== undefined) await becomesHealthy(world, site);
   await world.goesBack(site, 'its latest backup', (state) => contains(state, saved));
   Object.assign(site, { archivedSince: undefined, undoesTo: undefined, copied: undefined });
 }

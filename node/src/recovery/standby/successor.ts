@@ -78,5 +78,5 @@ export function refusalOf({ name, reference, isPromoted }: KnownSuccessor): stri
   const cause = isPromoted
     ? `${name} was promoted after this data, and may have later writes`
     : `this data ends with a step-down for ${name}, which may have been promoted since`;
-  return `${cause}. To follow it, set standby.from to its archive; if it was lost, restore its backups. To discard its writes, set standby.discardSuccessor: ${reference} and standby.promote: forced`;
+  return `${cause}. To follow it, set standby.from to its archive. If it was lost, restore its backups: start a cluster with bootstrap.from, and without the standby section. To discard its writes, set standby.discardSuccessor: ${reference} and standby.promote: forced`;
 }
