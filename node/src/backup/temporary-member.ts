@@ -10,7 +10,8 @@ import { AuthRecords } from '../auth/index.ts';
 import { type Logger, messageOf, SILENT_LOGGER, type World } from '../base/index.ts';
 import { Client, type TlsOptions } from '../client/index.ts';
 import { prolongLeases } from '../lease/index.ts';
-import { UnsyncedDisk, createLogger, realWorld } from '../platform/index.ts';
+import { createLogger, realWorld } from '../platform/index.ts';
+import { OverlayDisk } from '../platform/overlay-disk.ts';
 import { TEMPORARY_MEMBER_VARIABLE } from '../platform/process/owner.ts';
 import { ensureSelfSigned } from '../pki/self-signed.ts';
 import {
@@ -43,7 +44,7 @@ export interface TemporaryMember {
   readonly failure: Promise<never>;
 }
 
-/** A snapshot, or a function that creates the database at a path. */
+/** A snapshot, or a function that creates the database, or a view of it, at a path. */
 type Content = SnapshotStream | ((path: string) => Promise<void>);
 
 /**
@@ -105,7 +106,7 @@ interface Ports {
 }
 
 async function restore(content: Content, dataDir: string, peerUrl: string): Promise<void> {
-  const world = { ...realWorld(), disk: new UnsyncedDisk() };
+  const world = realWorld(new OverlayDisk());
   const logger = createLogger({ level: 'warn', outputs: ['stderr'], format: 'console' });
   const paths = dataPaths({ dataDir, walDir: '' });
   const plan = { name: NAME, initialClusterToken: NAME, advertisePeerUrls: [peerUrl] };

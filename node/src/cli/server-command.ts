@@ -12,6 +12,7 @@ import {
   notifyServiceManager,
   type RootLogger,
 } from '../platform/index.ts';
+import { OverlayDisk } from '../platform/overlay-disk.ts';
 import { startedAs } from '../platform/process/identity.ts';
 import { isReadOnlyCopy } from '../platform/process/owner.ts';
 import { raiseAtExit } from '../platform/process/signals.ts';
@@ -178,11 +179,9 @@ async function startIn(
     if (rootPassword !== '') await applyRootPassword(member, rootPassword);
     return true;
   };
-  return startMember(config, logger, end, {
-    discover,
-    beforeServing,
-    isReadOnly: isReadOnlyCopy(),
-  });
+  const isReadOnly = isReadOnlyCopy();
+  const disk = isReadOnly ? new OverlayDisk() : undefined;
+  return startMember(config, logger, end, { discover, beforeServing, isReadOnly, disk });
 }
 
 /** Returns undefined after printing the help or the version. */

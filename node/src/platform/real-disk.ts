@@ -121,10 +121,10 @@ export class RealDisk implements Disk {
   }
 }
 
-export function realWorld(): World {
+export function realWorld(disk: Disk = new RealDisk()): World {
   const memory = memoryLimits();
   const resident = residentMemory(memory.totalBytes);
-  return { clock: realClock, random: realRandom, disk: new RealDisk(), memory, resident };
+  return { clock: realClock, random: realRandom, disk, memory, resident };
 }
 
 /** Makes a directory's entries durable. */

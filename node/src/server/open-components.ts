@@ -30,7 +30,7 @@ export type Components = Awaited<ReturnType<typeof openComponents>>;
 
 export async function openComponents(args: StartArgs) {
   const { config, logger, end, certificates, extras } = args;
-  const world = realWorld();
+  const world = realWorld(extras.disk);
   await assertPortsFree(allListenUrls(config));
   const isNew = !(await Wal.exists(world.disk, dataPaths(config).walDir));
   const peerTls = peerTlsOf(config, certificates, isNew);

@@ -1,5 +1,5 @@
 // What the command that starts a member passes to it.
-import type { Logger } from '../base/index.ts';
+import type { Disk, Logger } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import type { EventReason } from '../kubernetes/index.ts';
 import type { Endpoint } from '../peer/index.ts';
@@ -37,6 +37,8 @@ export interface StartExtras {
   readonly discover?: Discover | undefined;
   /** Clients may only read. */
   readonly isReadOnly?: boolean;
+  /** Replaces the real disk. */
+  readonly disk?: Disk | undefined;
   /** Additional endpoints for the peer port. */
   readonly peerEndpoints?: ((member: Member) => Endpoint[]) | undefined;
   /**

@@ -71,7 +71,8 @@ export async function startMember(
   await prepareProfiles(config, logger);
   const certificates = extras.certificates ?? (await openCertificates(config, logger));
   await certificates.live?.waitUntilReady(logger);
-  const startup = new Startup(config, realWorld(), logger, certificates);
+  const world = realWorld(extras.disk);
+  const startup = new Startup(config, world, logger, certificates);
   const hooks = { ...end, onFatal: startup.reportingDivergence(end.onFatal) };
   try {
     return await run({ config, logger, end: hooks, certificates, extras, startup });

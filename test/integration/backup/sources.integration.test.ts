@@ -15,6 +15,7 @@ const temporary = join(cwd, 'tmp');
 const options = { cwd, env: { TMPDIR: temporary } };
 const KEY = '--encryption-key-file=key';
 const CHANGES = 'created   /app/created\ndeleted   /app/deleted\nmodified  /app/modified\n';
+const LARGE = 'x'.repeat(100_000);
 let cluster: TestCluster;
 let client: Client;
 let endpoints: string;
@@ -42,6 +43,8 @@ beforeAll(async () => {
   client = new Client({ endpoints: cluster.endpoints });
   endpoints = `--endpoints=${cluster.endpoints[0]}`;
   for (const name of ['same', 'deleted', 'modified']) await client.put(`/app/${name}`, 'one\n');
+  // It has pages of its own, which an opened snapshot never rewrites.
+  await client.put('/app/same', LARGE);
   // After a kill, the last writes are only in the log.
   await cluster.member(0).kill();
   fs.cpSync(cluster.member(0).dataDir, join(cwd, 'data'), { recursive: true });
@@ -85,6 +88,7 @@ test.each(variants(['SIGINT', 'SIGKILL']))(
     using own = new Client({ endpoints: [endpoint!], tls });
     using other = new Client({ endpoints: [endpoint!], tls: { caFile: caFile! }, timeoutMs: 500 });
     expect((await own.get('/app/deleted'))?.text()).toBe('one\n');
+    expect((await own.get('/app/same'))?.text()).toBe(LARGE);
     await expect(other.get('/app/deleted')).rejects.toThrow();
     expect(fs.statSync(join(temporary, fs.readdirSync(temporary)[0]!)).mode & 0o77).toBe(0);
     for (const change of [own.put('a', ''), own.compact(2), own.leases.grant(5)].map((one) =>
@@ -109,7 +113,7 @@ if (isFullRun) {
     ]);
     expect(await binnacle('backup', 'diff', 'b.db', 'own', '--to-latest', '-w=json')).toBe('[]\n');
     expect(await binnacle('backup', 'export', 'data', '--prefix=/app/d')).toContain('"one\\n"');
-    expect(await binnacle('backup', 'verify', 'a.gz')).toContain('3 keys, revision 4');
+    expect(await binnacle('backup', 'verify', 'a.gz')).toContain('3 keys, revision 5');
   });
 
   test('a source that cannot be read is named, with the cause', async () => {

@@ -30,7 +30,11 @@ export async function withOpenedCopy(
   using source = await openSource(given, flags);
   const title = flags.text(TITLE.name) || source.title;
   note(`opening ${title}`);
+  const { inPlace, writeTo } = source;
+  const verified = inPlace?.verify();
+  verified?.catch(() => {}); // it is awaited once the member has started or failed
   const serve = async (member: TemporaryMember): Promise<void> => {
+    await verified;
     const { header } = await member.client.maintenance.status(member.endpoint);
     // Handle signals before printing, because a script may stop the command after the first line.
     const stopped = aborted(interruption());
@@ -40,7 +44,10 @@ export async function withOpenedCopy(
       untilStopped: () => Promise.race([stopped, member.failure]),
     });
   };
-  await withTemporaryMember(source.writeTo, serve, { isReadOnly: true });
+  // A wrong checksum explains a member that cannot start.
+  await withTemporaryMember(inPlace?.createView ?? writeTo, serve, { isReadOnly: true }).finally(
+    () => verified,
+  );
 }
 
 export function runOpen(given: string, flags: Flags): Promise<void> {

@@ -1,13 +1,14 @@
 // Snapshot files and the data directories of stopped members, as sources of a database. Neither is
-// changed: all work is done on a copy.
+// changed: all work is done on a copy or a view.
 import { chmod, constants, copyFile, stat, truncate } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { SealingKey } from '../../backup/index.ts';
 import { ifMissing } from '../../base/index.ts';
+import { createView } from '../../platform/overlay-disk.ts';
 import { SnapshotFiles, Wal, checkFile, readValidSnapshots } from '../../storage/index.ts';
 import { surveyDisk } from '../../server/index.ts';
 import { EntryType } from '../../wire/gen/raft.ts';
-import { unpack } from '../offline/compressed-snapshot.ts';
+import { isPlainSnapshot, unpack } from '../offline/compressed-snapshot.ts';
 import { databaseBytesOf, verifyDigest, type Progress } from '../offline/snapshot-file.ts';
 import { pathsOf, requireFile, tool } from '../offline/world.ts';
 import { explainFullDisk, withDatabase } from '../point-in-time/replay-log.ts';
@@ -18,6 +19,14 @@ export interface DatabaseSource {
   readonly title: string;
   /** Creates a database file with that state, which the caller may change. */
   writeTo(path: string): Promise<void>;
+  /** Reads a plain snapshot without a copy. */
+  readonly inPlace?: InPlace;
+}
+
+interface InPlace {
+  /** Like `writeTo`, for an OverlayDisk. Trust the content only once `verify` has resolved. */
+  createView(path: string): Promise<void>;
+  verify(): Promise<void>;
 }
 
 export interface LocalOptions {
@@ -44,6 +53,7 @@ export async function localSource(path: string, options: LocalOptions): Promise<
   const isFile = (await localKindOf(path)) === 'file';
   const write = isFile ? writeFromFile : writeFromDataDir;
   return {
+    ...(isFile && (await isPlainSnapshot(path)) && { inPlace: await inPlace(path, options) }),
     title: `the ${isFile ? 'snapshot' : 'data directory'} ${resolve(path)}`,
     async writeTo(target) {
       try {
@@ -53,6 +63,14 @@ export async function localSource(path: string, options: LocalOptions): Promise<
         throw explainFullDisk(error, target);
       }
     },
+  };
+}
+
+async function inPlace(path: string, { progress }: LocalOptions): Promise<InPlace> {
+  const databaseBytes = databaseBytesOf((await stat(path)).size);
+  return {
+    createView: async (view) => createView(path, databaseBytes, view),
+    verify: () => verifyDigest(path, databaseBytes, progress),
   };
 }
 
