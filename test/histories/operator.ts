@@ -60,16 +60,24 @@ export async function start(world: World, site: Site): Promise<void> {
   await persist(world, site, () => site.start());
 }
 
+export async function recover(world: World, site: Site, dataDir: string): Promise<void> {
+  const plan = await site.ask(['recover', dataDir]);
+  const clusterId = /Cluster ([\da-f]+) would/.exec(plan.output)?.[1];
+  await insist(world, site, 'recover', dataDir, `--yes=${clusterId}`);
+}
+
 /** @returns false if it has none that the operator understands */
 export async function followAdvice(world: World, site: Site, text: string): Promise<boolean> {
   const { encrypts, bootstrap, standby } = site.settings;
   const primary = world.primaryOf(site);
   const timeline = /standby\.from\.timeline\D+(\d{4}-\w{8})/.exec(text)?.[1];
+  const survivor = /binnacle recover '\S*(\.binnacle\/members\/\w+)'/.exec(text)?.[1];
   const [, command] =
     /`(?:npx |kubectl )?binnacle ((?:backup (?:run|verify)|archive --base|ctl \w+)[^`]*)`/.exec(
       text,
     ) ?? [];
   if (/encrypt/.test(text) && !encrypts) site.write({ encrypts: true });
+  else if (survivor !== undefined) await recover(world, site, survivor);
   else if (text.includes('remove standby.stepDownFor'))
     site.write({ standby: { ...standby, stepDownFor: undefined } });
   else if (text.includes('Declare a client'))

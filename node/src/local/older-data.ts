@@ -21,7 +21,7 @@ import { oldDirectories, stagedRestore, surveyMembership } from '../server/index
 import { Problem } from '../terminal/problem.ts';
 import { ownLocation } from './backup-location.ts';
 import type { Notices } from './notices.ts';
-import { outdatedDisks, type Lineage } from './outdated-disks.ts';
+import { isWholeCluster, outdatedDisks, type Lineage } from './outdated-disks.ts';
 import type { Paths } from './paths.ts';
 import { readProgress } from './progress-file.ts';
 import { moveToRemoved } from './scaling.ts';
@@ -41,11 +41,7 @@ export async function continueFromOlderData(
   notices: Notices,
 ): Promise<boolean> {
   const utility = tool();
-  const dataDirs = state.members
-    .map(({ name }) => paths.dataDir(name))
-    .filter((dataDir) => fs.existsSync(pathsOf(dataDir).walDir));
-  // A disk that cannot be read may be the current one. Its member reports the damage.
-  const disks = await surveyDisks(utility, dataDirs).catch(() => []);
+  const disks = await disksOf(paths, state);
   if (disks.length === 0) return false;
 
   const record = readProgress(paths, state);
@@ -59,6 +55,30 @@ export async function continueFromOlderData(
 
   await continueFrom(disks, furthestOf(records), notices);
   return true;
+}
+
+/**
+ * Whether the data directories are all those of a smaller cluster, as copies from before a scale-up
+ * are. The other directories are then not lost.
+ */
+export async function predateScaleUp(paths: Paths, state: ClusterState): Promise<boolean> {
+  const disks = await disksOf(paths, state);
+  const record = readProgress(paths, state);
+  const isOneCluster = new Set(disks.map(({ clusterId }) => clusterId)).size === 1;
+  return (
+    isOneCluster &&
+    isWholeCluster(disks) &&
+    record !== undefined &&
+    (await isOlderThan(tool(), disks, record))
+  );
+}
+
+function disksOf(paths: Paths, state: ClusterState): Promise<DiskSurvey[]> {
+  const dataDirs = state.members
+    .map(({ name }) => paths.dataDir(name))
+    .filter((dataDir) => fs.existsSync(pathsOf(dataDir).walDir));
+  // A disk that cannot be read may be the current one. Its member reports the damage.
+  return surveyDisks(tool(), dataDirs).catch(() => []);
 }
 
 async function lineageOf(

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { outdatedDisks } from './outdated-disks.ts';
+import { isWholeCluster, outdatedDisks } from './outdated-disks.ts';
 
 /** Each disk is written as `ID@REVISION`. */
 test.each([
@@ -20,4 +20,19 @@ test.each([
   const lineage = { recorded: undefined, replaced: [], staged: [], ...known };
   const outdated = outdatedDisks(disks, lineage).map(({ text }) => text);
   expect(outdated.join(' ')).toBe(expected);
+});
+
+const voter = (id: bigint) => ({ id, isLearner: false });
+const alone = { memberId: 1n, members: [voter(1n)] };
+
+test.each([
+  ['a single member', [alone], true],
+  ['a missing learner', [{ ...alone, members: [voter(1n), { id: 2n, isLearner: true }] }], true],
+  ['a missing voter', [{ ...alone, members: [voter(1n), voter(2n)] }], false],
+  ['a voter that one disk knows', [alone, { memberId: 2n, members: [voter(3n)] }], false],
+  ['a change that is only in the log', [{ ...alone, hasLaterMembers: true }], false],
+  ['a disk without a database', [{ ...alone, members: [] }], false],
+  ['no disk', [], false],
+])('disks are a whole cluster, or not: %s', (_, disks, expected) => {
+  expect(isWholeCluster(disks)).toBe(expected);
 });

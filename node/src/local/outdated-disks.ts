@@ -25,3 +25,17 @@ export function outdatedDisks<D extends Disk>(disks: readonly D[], lineage: Line
   if (current.clusterId !== newest!.clusterId) return [];
   return disks.filter(({ clusterId }) => clusterId !== current.clusterId);
 }
+
+type Membership = Pick<DiskSurvey, 'memberId' | 'hasLaterMembers'> & {
+  readonly members: readonly Pick<DiskSurvey['members'][number], 'id' | 'isLearner'>[];
+};
+
+/** Whether no disk knows of a voter whose disk is missing. */
+export function isWholeCluster(disks: readonly Membership[]): boolean {
+  const ids = new Set(disks.map(({ memberId }) => memberId));
+  const isComplete = ({ members, hasLaterMembers }: Membership): boolean =>
+    !hasLaterMembers &&
+    members.length > 0 &&
+    members.every(({ id, isLearner }) => isLearner || ids.has(id));
+  return disks.length > 0 && disks.every(isComplete);
+}

@@ -51,7 +51,8 @@ export async function prepare(paths: Paths, notices: Notices): Promise<Prepared>
     if (found !== undefined) {
       const problems = conflictsWithState(configText, found, config);
       if (problems.length > 0) throw new Problem(problems.join('\n'));
-      for (const name of isRestored ? [] : replaceLost(paths, found))
+      const isComplete = isRestored || (await hasSmallerCluster(paths, found));
+      for (const name of isComplete ? [] : replaceLost(paths, found))
         notices.warn(`the data directory of ${name} is missing; replacing it with a new member`);
     }
     await stopOrphans(paths, notices);
@@ -73,6 +74,12 @@ export async function prepare(paths: Paths, notices: Notices): Promise<Prepared>
     await lock.release();
     throw error;
   }
+}
+
+async function hasSmallerCluster(paths: Paths, state: ClusterState): Promise<boolean> {
+  if (!state.founded || isStandby(state)) return false;
+  if (state.members.every(({ name }) => fs.existsSync(paths.dataDir(name)))) return false;
+  return (await import('./older-data.ts')).predateScaleUp(paths, state);
 }
 
 async function withCurrentData(

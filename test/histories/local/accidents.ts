@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { becomesHealthy, checkUnhealthy } from '../checks.ts';
 import { until } from '../invariants.ts';
 import { contains } from '../model.ts';
-import { OWN_BACKUPS, archived, insist, start } from '../operator.ts';
+import { OWN_BACKUPS, archived, recover, start } from '../operator.ts';
 import type { World } from '../world.ts';
 import { backUp } from '../steps/data.ts';
 import { hasThree, isArchived, isInUse, isPrimary, pick, type Steps } from '../steps/step.ts';
@@ -108,10 +108,7 @@ export const ACCIDENTS: Steps<LocalSite> = {
       const survivor = pick(disksIn(site.path('members')), choice);
       for (const disk of disksIn(site.path('members')).filter((one) => one !== survivor))
         world.shell(`rm -rf ${membersIn(site)}/${disk}*`);
-      const command = ['recover', `.binnacle/members/${survivor}`];
-      const plan = await site.ask(command);
-      const clusterId = /Cluster ([\da-f]+) would/.exec(plan.output)?.[1];
-      await insist(world, site, ...command, `--yes=${clusterId}`);
+      await recover(world, site, `.binnacle/members/${survivor}`);
       await start(world, site);
       await world.goesBack(site, "the survivor's data", (state) => contains(state, replicated));
       site.archivedSince = undefined;

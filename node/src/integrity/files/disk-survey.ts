@@ -4,6 +4,7 @@ import { Membership, type ClusterMember, positionIn } from '../../apply/index.ts
 import { ReadOnlyBackend, Wal, newestRevisionIn, readValidSnapshots } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
+import { EntryType } from '../../wire/gen/raft.ts';
 import { dataPaths } from '../../server-flags/index.ts';
 import { readLostState } from '../stale-disk-check/lost-state-file.ts';
 
@@ -32,6 +33,8 @@ export interface DiskSurvey {
   readonly sizeBytes: number;
   /** The cluster's members according to this disk. */
   readonly members: readonly ClusterMember[];
+  /** Whether the log has a change of the membership that `members` does not show yet. */
+  readonly hasLaterMembers?: boolean | undefined;
   /** Whether the disk is known to be empty or an older copy. It then cannot complete a quorum. */
   readonly hasLostState?: boolean | undefined;
 }
@@ -65,6 +68,11 @@ export async function surveyDisk(deps: SurveyDeps, dataDir: string): Promise<Dis
     lastIndex: last.index,
     commitIndex: Math.max(log.hardState.commit, stored.appliedIndex),
     ...stored,
+    hasLaterMembers:
+      stored.appliedIndex < newest.index ||
+      log.entries.some(
+        ({ index, type }) => index > stored.appliedIndex && type !== EntryType.EntryNormal,
+      ),
     hasLostState: (await readLostState(world.disk, paths, ids)) !== undefined,
   };
 }
