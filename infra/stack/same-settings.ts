@@ -16,7 +16,7 @@ export async function sameSettings(settings: StackSettings): Promise<string> {
   const stack = pulumi.getStack();
   const previous = await outputsOf(stack);
   const id = settings.settingsId || (isEmpty(settings) ? NONE : '');
-  // Stacks from before 0.5.0, and those whose file was written by hand, have no ID.
+  // Older stacks, and those whose file was written by hand, have no ID.
   const deployed = String(previous['settingsId'] ?? '');
   if (previous['endpoint'] === undefined || deployed === id || deployed === NONE) return id;
   const accept =

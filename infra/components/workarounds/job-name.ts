@@ -1,5 +1,5 @@
 // A failed update leaves the previous reconcile Job in place, so reverting to its name would fail
-// with "already exists". The Job cannot be deleted first: in stacks from 0.2.0, Pulumi would also
+// with "already exists". The Job cannot be deleted first: in older stacks, Pulumi would also
 // delete everything that uses clientSecretName. Each Job therefore gets a name that no earlier one
 // had.
 import type k8s from '@pulumi/kubernetes';

@@ -4,8 +4,8 @@ import type { RecordBucket } from '../storage/index.ts';
 
 const KEY = utf8FromText('storageVersion');
 /**
- * Precedes the version of a cluster that has stepped down. Binnacle 0.9.0 and etcd would serve its
- * clients again, but they do not start on data of a later version.
+ * Precedes the version of a cluster that has stepped down. Servers without the step-down, such as
+ * etcd, would serve its clients again, but they do not start on data of a later version.
  */
 const FENCE = '99.0.0-stepped-down+';
 

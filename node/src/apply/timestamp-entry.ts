@@ -48,9 +48,9 @@ export interface Timestamp {
   readonly appliedIndex: number;
   readonly revision: number;
   readonly progress: ArchiveProgress;
-  /** The leader's version of Binnacle. Versions before 0.10 do not record it. */
+  /** The leader's version of Binnacle. Absent in older records. */
   readonly version?: string;
-  /** Tells standbys whom they follow. Versions before 0.11 do not record it. */
+  /** Tells standbys whom they follow. Absent in older records. */
   readonly installation?: Installation | undefined;
 }
 

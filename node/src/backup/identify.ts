@@ -101,7 +101,7 @@ export function mostCurrent(members: readonly SourceMember[]): SourceMember {
   return leader ?? members.toSorted((a, b) => b.appliedIndex - a.appliedIndex)[0]!;
 }
 
-/** Needs no quorum. Undefined if the member runs etcd, or a version before 0.10. */
+/** Needs no quorum. Undefined if the member runs etcd. */
 export function originOf(
   client: Client,
   { endpoint }: SourceMember,

@@ -26,7 +26,7 @@ export function identityOf(backup: Manifest): Identity {
 export interface Instance {
   readonly id: string;
   readonly clusterId: string;
-  /** Undefined for the backups of versions before 0.11, and of members started by hand. */
+  /** Undefined in older records, and for the backups of members started by hand. */
   readonly installation: string | undefined;
   /** Newest first. Empty for a running cluster that has none yet. */
   readonly backups: readonly Manifest[];
@@ -172,7 +172,7 @@ const isSameInstallation = (a: Instance, b: Instance): boolean =>
   a.installation !== undefined && a.installation === b.installation;
 
 function isLinked(later: Instance, earlier: Instance): boolean {
-  // Before 0.10, a manifest recorded only that its cluster was unrelated; see catalog.ts.
+  // An older manifest records only that its cluster was unrelated; see catalog.ts.
   const isUnmarked = ({ backups }: Instance) => backups.some(({ lineage }) => !lineage);
   // An installation without persistent volumes can also start empty again.
   const isRestored = later.links.some(({ formerMembers = [] }) => formerMembers.length > 0);

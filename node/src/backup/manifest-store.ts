@@ -48,7 +48,7 @@ async function read(destination: Pick<Destination, 'get'>, object: string) {
 }
 
 /**
- * Replaces the manifest where it can, because version 0.5 ignores amendments.
+ * Replaces the manifest where it can, so that only immutable destinations collect amendments.
  * @throws BackupError Destination
  */
 export async function updateManifest<T extends Manifest>(

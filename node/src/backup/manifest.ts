@@ -60,7 +60,7 @@ export interface RestoreLink {
 export interface Lineage {
   /** The cluster ID, with a suffix if another cluster at the destination has the same one. */
   readonly instance: string;
-  /** The ID of its installation, as a standby knows it. Versions before 0.11 do not record it. */
+  /** The ID of its installation, as a standby knows it. Absent in older records. */
   readonly installation?: string | undefined;
   /** The other instances that a restore or `backup accept` links to this one. */
   readonly follows: readonly string[];
@@ -73,7 +73,7 @@ export interface Lineage {
 }
 
 export interface Manifest {
-  /** 2 only if it is compressed, so that version 0.7 can read every other backup. */
+  /** 2 if the backup is compressed. */
   readonly format: 1 | 2;
   /** The start time in UTC and a random suffix, for example `20261121T071825Z-7f3a01`. */
   readonly name: string;
@@ -83,20 +83,20 @@ export interface Manifest {
   readonly member: { readonly id: string; readonly name: string; readonly role: string };
   /** `scheduled`, `manual`, `archive`, `imported`, `before-restore` or `before-overwrite`. */
   readonly reason: string;
-  /** In a safety backup: the restore that it precedes. Version 0.3 does not record it. */
+  /** In a safety backup: the restore that it precedes. Absent in older records. */
   readonly restore?: RestoreLink | undefined;
   /** In a safety backup: the keys that a restore then wrote. See recovery/prefix/safety.ts. */
   readonly overwritten?: string;
   /** The last backup of an earlier cluster with this name, whose data this cluster lacks. */
   readonly replaces?: string | undefined;
-  /** Versions before 0.10 record neither this nor `isAuthEnabled`. */
+  /** This and `isAuthEnabled` are absent in older records. */
   readonly lineage?: Lineage;
   readonly isAuthEnabled?: boolean | undefined;
   /** The member's state just before the snapshot. The snapshot contains at least this. */
   readonly content: ContentMark;
   /** Upper bound of the snapshot's revision: the member's revision when the first bytes arrived. */
   readonly newestRevision: number;
-  /** The snapshot contains at least this Raft entry. Versions before 0.11 do not record it. */
+  /** The snapshot contains at least this Raft entry. Absent in older records. */
   readonly appliedIndex?: number;
   /** The object as stored at the destination. */
   readonly data: { readonly object: string; readonly bytes: number; readonly sha256: string };
@@ -114,8 +114,8 @@ export interface Manifest {
    */
   readonly failed: null | { readonly at: string; readonly reason: string };
   /**
-   * The bootstrap markers at the destination are no older than this backup's data. Version 0.3 does
-   * not renew them.
+   * The bootstrap markers at the destination are no older than this backup's data. Absent in
+   * older records.
    */
   readonly renewedMarkers?: boolean | undefined;
   /** Set if it is a base backup of an archive's timeline. */

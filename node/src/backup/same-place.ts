@@ -44,7 +44,7 @@ export async function whyNotDelete(
   if (namesSamePlace(recordedAt, url) && !namesSamePlace(recordedAt, other.url)) return undefined;
 
   const names = [status.lastBackup, status.lastVerified?.name].flatMap((name) => name ?? []);
-  // Version 0.8 records the name only of a verified backup.
+  // Older records have the name only of a verified backup.
   if (names.length === 0 && (status.backups ?? 0) > 0)
     return unknown(`its status names no backup. Run ${command}`);
   const objects = await listBackupObjects(destination.openListing());

@@ -12,7 +12,7 @@ export interface Installation {
 export interface NamedInstallation {
   /** NAMESPACE/NAME, or NAME outside Kubernetes. */
   readonly name: string;
-  /** Version 0.10 does not record it. */
+  /** Absent in older records. */
   readonly id: string | undefined;
 }
 

@@ -6,8 +6,8 @@ export const MANAGED_ROLE = 'binnacle-managed';
 
 /**
  * - `user`, `role`: was created from the configuration
- * - `limit`: `NAME/SUBJECT`, one limit of a user or prefix; `limits`: all of a subject's, from
- *   version 0.3
+ * - `limit`: `NAME/SUBJECT`, one limit of a user or prefix; `limits`: all of a subject's, in
+ *   older records
  * - `credential`: `GENERATION/USER`, an entry of the ledger of users
  * - `password`: a restore has cleared this user's generated password
  * - `promotion`: the configuration has agreed with the users that this promotion inherited

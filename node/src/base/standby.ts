@@ -12,7 +12,7 @@ export interface StepDown {
   /** Random. */
   readonly id: string;
   readonly successor: string;
-  /** The ID of its installation. Version 0.10 does not record it. */
+  /** The ID of its installation. Absent in older records. */
   readonly successorId?: string | undefined;
   /** The successor was already promoted, so this entry promotes nobody. */
   readonly isSuperseded: boolean;
@@ -50,7 +50,7 @@ export interface PromotionMark {
   readonly kind: 'planned' | 'forced' | 'detached';
   readonly cluster: string;
   readonly clusterId: string;
-  /** Version 0.10 records no installations. */
+  /** Older records have no installations. */
   readonly installation?: string | undefined;
   /** The cluster that it replaces. */
   readonly source: string;

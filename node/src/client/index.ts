@@ -1,5 +1,4 @@
 // The typed client for Binnacle and etcd.
-import '../base/disposal.ts';
 export { EtcdError, GrpcStatus, isEtcdError, StatusError, type ErrorCode } from '../base/errors.ts';
 export { ArchiveClient, type ArchiveStatus } from './archive.ts';
 export { AuthClient, type Access, type RolePermission } from './auth.ts';

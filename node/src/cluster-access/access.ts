@@ -12,7 +12,7 @@ export interface ClusterTls {
 export interface ClusterAccess {
   /** Recorded in the manifests of backups. Operators type it to confirm an in-place restore. */
   readonly name: string;
-  /** The name in the backups that version 0.5 took with the same settings. */
+  /** The name in older backups that were taken with the same settings. */
   readonly formerName?: string;
   /** Set on Kubernetes. */
   readonly namespace?: string | undefined;

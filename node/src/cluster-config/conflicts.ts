@@ -268,12 +268,6 @@ export const POD_CONFLICTS: readonly Conflict[] = [
     message:
       'cannot use the default backup volume, which is ReadWriteOnce: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim in backup.destination.volume.existingClaim',
   },
-  {
-    when: { 'image.tag': is('0.9.0'), 'image.digest': UNSET },
-    key: 'image.tag',
-    message:
-      "is 0.9.0, whose reconciler and backups cannot read this release's configuration; remove it, or roll back the chart or the Pulumi package too",
-  },
 ];
 
 export const holds = (condition: Condition, value: unknown): boolean =>

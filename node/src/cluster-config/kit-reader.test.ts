@@ -61,7 +61,7 @@ test.each([[{ enabled: true, kind: 'volume' }], [{ enabled: false, kind: 's3' }]
   },
 );
 
-test("0.9.0's file is rejected, so that no default replaces a setting after a rollback", () => {
+test('a file in another format is rejected, so that no default replaces a setting', () => {
   const { name, namespace } = INSTALLER;
   const old = { name, namespace, members: 3, tls: { mode: 'plain' }, storage: {}, backup: null };
   expect(() => parse(old)).toThrow('kit.json: installer: is missing, so another release wrote');

@@ -75,25 +75,22 @@ type Reported = z.infer<typeof reported>;
 
 const storedPolicy = z.object({ accept: z.string(), advertise: z.string() });
 
-/** Each alternative is the form of one release: the second is that of 0.9.0. */
-const withSecondary = z.union([
-  z.object({
-    backup: z.object({
-      secondary: z.object({
-        destination: z.object({ kind: z.string().refine((kind) => kind !== 'none') }),
-      }),
-    }),
-  }),
-  z.object({ secondaryBackup: z.object({}) }),
-]);
-
-/** The parts of kit.json that every release has. 0.9.0 has `backup` only if it is enabled. */
+/** The parts of kit.json that the status shows. Its other keys differ between releases. */
 const storedConfiguration = z
   .object({
     tls: z.object({ issuer: z.string() }),
-    backup: z.object({ enabled: z.boolean().default(true) }).nullish(),
+    backup: z
+      .object({
+        enabled: z.boolean(),
+        secondary: z.object({ destination: z.object({ kind: z.string() }) }).nullish(),
+      })
+      .optional(),
   })
-  .transform(({ tls, backup }) => ({ issuer: tls.issuer, hasBackups: backup?.enabled === true }));
+  .transform(({ tls, backup }) => ({
+    issuer: tls.issuer,
+    hasBackups: backup?.enabled === true,
+    hasSecondary: (backup?.secondary?.destination.kind ?? 'none') !== 'none',
+  }));
 
 const recordOf = <T>(schema: z.ZodType<T>, text: string | undefined) =>
   text === undefined ? undefined : (jsonRecordIn(schema, text) ?? DAMAGED);
@@ -126,6 +123,7 @@ export async function gatherStatus(
   const zones = zonesOf(
     await kubectl.list<EndpointSlice>('endpointslices', memberSlices(name)).catch(() => []),
   );
+  const configured = jsonRecordIn(storedConfiguration, config['kit.json'] ?? '');
   const clients = tls[CLIENT_STATE_FILE];
   const responses = findings.flatMap(({ member }) => member ?? []);
   const members = pods
@@ -145,16 +143,16 @@ export async function gatherStatus(
     alarms: findings.filter(isAlarm).map(alarmOf),
     policy: recordOf(storedPolicy, tls['policy.json']),
     certificateNotAfter: notAfter(Buffer.from(secret['tls.crt'] ?? '', 'base64').toString()),
-    configured: jsonRecordIn(storedConfiguration, config['kit.json'] ?? ''),
+    configured,
     reconciler,
     archive,
     ...(clients !== undefined && {
       clients: clientStatuses(parseClientState(clients), Date.now()),
     }),
     backup: recordOf(storedBackupStatus, backup[STATUS_FILE]),
-    secondary: jsonRecordIn(withSecondary, config['kit.json'] ?? '') && {
-      status: recordOf(storedBackupStatus, backup[SECONDARY_STATUS_FILE]),
-    },
+    secondary: configured?.hasSecondary
+      ? { status: recordOf(storedBackupStatus, backup[SECONDARY_STATUS_FILE]) }
+      : undefined,
   };
 }
 

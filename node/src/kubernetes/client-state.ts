@@ -59,8 +59,8 @@ export function mergeLedgers(...copies: Iterable<readonly [string, number]>[]): 
 
 interface StoredState extends Omit<ClientState, 'ledger'> {
   readonly ledger?: Readonly<Record<string, number>>;
-  /** Each client's newest user. Version 0.3 stored only this, and 0.9 ignores the ledger without it. */
-  readonly credentials: Record<string, { serial: number; generation: number; isRemoved: boolean }>;
+  /** Each client's newest user. Older records have only this. 0.10.0 cannot read one without it. */
+  readonly credentials?: Record<string, { serial: number; generation: number; isRemoved: boolean }>;
 }
 
 /** An unreadable copy is treated as missing. */
@@ -69,13 +69,16 @@ export function parseClientState(text: string | undefined): ClientState {
     const { ledger, credentials, applied, serial, admin, users, report } = JSON.parse(
       text ?? '',
     ) as StoredState; // checked below
-    const newest = Object.entries(credentials).map(([name, { serial, generation, isRemoved }]) => {
-      const user = clientUser(name, serial);
-      return [
-        user,
-        isRemoved && !Object.values(users).includes(user) ? REVOKED : generation,
-      ] as const;
-    });
+    if (ledger === undefined && credentials === undefined) return NO_CLIENT_STATE;
+    const newest = Object.entries(credentials ?? {}).map(
+      ([name, { serial, generation, isRemoved }]) => {
+        const user = clientUser(name, serial);
+        return [
+          user,
+          isRemoved && !Object.values(users).includes(user) ? REVOKED : generation,
+        ] as const;
+      },
+    );
     const clients = report?.clients.map(({ name, problem }) => ({
       name: String(name),
       problem: String(problem),

@@ -14,7 +14,7 @@ export type Strategy = 'hold' | 'open';
 
 /** The revision that the strategy was opened for. Without it, OnDelete is the user's choice. */
 const STEP = 'binnacle.dev/rollout-step';
-/** Version 0.9.0 stores this in `USER_PARTITION` while volumes move. */
+/** In `USER_PARTITION` of an older StatefulSet that was stopped while its volumes moved. */
 const NOT_A_PARTITION = 1_001;
 
 /**
@@ -39,8 +39,7 @@ function partitionOf({ spec }: StatefulSet): number {
 export function userPartition(set: StatefulSet): number {
   const { annotations = {} } = set.metadata;
   const partition = partitionOf(set);
-  // A leader of 0.9.0 records the partition that it has set as its step.
-  if (partition < HELD_PARTITION && annotations[STEP] !== `${partition}`) return partition;
+  if (partition < HELD_PARTITION) return partition;
   const kept = Number(annotations[USER_PARTITION]);
   return Number.isSafeInteger(kept) && kept >= 0 && kept !== NOT_A_PARTITION ? kept : 0;
 }

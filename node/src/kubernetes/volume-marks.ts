@@ -36,7 +36,7 @@ export interface PodReport {
   readonly blankClaim: { readonly uid: string; readonly isRetiring: boolean } | null;
   /** Set if a quorum has just confirmed that this member has applied every committed entry. */
   readonly cluster: ClusterView | null;
-  /** Whether the volume also holds data that was set aside. Running members report it since 0.6. */
+  /** Whether the volume also holds data that was set aside. Absent if it was not checked. */
   readonly hasOldData?: boolean | undefined;
 }
 
@@ -47,7 +47,7 @@ export interface ClusterView {
   /** Members that are unreachable or stalled, or have a broken peer link. */
   readonly impaired: readonly number[];
   readonly databaseBytes: number;
-  /** Members of 0.9.0 report neither of these. */
+  /** A standby reports neither of these. */
   readonly leader?: number | undefined;
   /** From the leader: the members that have not stored most of the committed log. */
   readonly lagging?: readonly number[] | undefined;

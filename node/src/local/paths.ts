@@ -55,9 +55,7 @@ export class Paths {
     this.removed = join(this.root, 'removed');
   }
 
-  /**
-   * A path in cluster.yaml. Version 0.6 took `~` literally, so files it stored there stay in use.
-   */
+  /** A path in cluster.yaml. An existing directory named `~` can hold backups, so it stays in use. */
   resolve(typed: string): string {
     const literal = resolve(dirname(this.configFile), typed);
     const home = /^(~|\$HOME|\$\{HOME\})(\/|$)/.exec(typed)?.[0];

@@ -1,5 +1,5 @@
 // pki/rotation.json. It is written before the certificates, so that a rotation resumes after a
-// crash. It is not part of state.json, in which version 0.6 rejects unknown keys.
+// crash.
 import { hash } from 'node:crypto';
 import { z } from 'zod';
 import type { ClusterConfig } from '../cluster-config/index.ts';

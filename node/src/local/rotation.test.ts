@@ -39,7 +39,7 @@ function step(tls: object) {
 async function complete(tls: object): Promise<string[]> {
   const seen = new Set<string>();
   while ((await step(tls)) !== undefined) {
-    // As version 0.6 reads the files after a rollback.
+    // ca.crt and ca.key must match after every step.
     await readAuthority({ certificate: read('ca.crt'), key: read('ca.key') });
     seen.add(trusted().join());
     reload();

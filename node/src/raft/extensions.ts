@@ -98,8 +98,8 @@ export const AcceptedBatch = {
 
 /**
  * How often a session has transmitted a batch. In a proposal or a heartbeat response, it is the
- * follower's count. In a heartbeat, it is the last count that has reached the leader. Versions
- * before 0.6 send none.
+ * follower's count. In a heartbeat, it is the last count that has reached the leader. etcd
+ * sends none.
  */
 export const Transmissions = {
   of: ({ vote, logTerm }: Message): { session: bigint; count: number } | undefined =>

@@ -34,7 +34,7 @@ test('the report of the probe port is kept if the client port names no client', 
   expect(await seen(HIDDEN, () => reportOf({ ...CLIENTS, outdated: [] }))).toEqual(HIDDEN);
 });
 
-test('the client port is not queried for a 0.9.0 member, or with a certificate of the old CA', async () => {
+test('the client port is not queried if the names are known, or with a certificate of the old CA', async () => {
   const query = vi.fn<QueryClientPort>();
   expect(await seen(CLIENTS, query)).toEqual(CLIENTS);
   expect(await seen(HIDDEN, query, old)).toEqual(HIDDEN);

@@ -20,7 +20,7 @@ export interface MemberReport {
   readonly advertise: readonly string[];
   readonly server: LoadedCertificates | undefined;
   readonly peer: LoadedCertificates | undefined;
-  /** The certificates that clients use. Undefined for a member before 0.6. */
+  /** The certificates that clients use. Undefined if the report has no valid ones. */
   readonly clients?: ClientCertificates | undefined;
   /** The peer URLs of all members, as known to this one. */
   readonly knownPeerUrls: readonly string[];

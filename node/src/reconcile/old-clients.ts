@@ -49,7 +49,7 @@ export function awaitClients(
     return progressing('CA rotation 2/3, waiting until clients have reconnected');
   if (idleMs === 0) return undefined;
   if (replicas === 0) return STOPPED;
-  // A member that is down, or older than 0.6, cannot report its clients, so the CA is not idle.
+  // A member that does not report its clients may have some, so the CA is not idle.
   const isIdle = seen.every((one) => one !== undefined && one.oldCaIdleMs >= idleMs);
   return isIdle && seen.length >= replicas ? undefined : keptForClients({ idleMs, until });
 }

@@ -1,5 +1,6 @@
 // The last step of a rotation: an old CA's clients reconnect, and it is removed for good.
 import type { X509Certificate } from 'node:crypto';
+import { fingerprintOf } from '../pki/index.ts';
 import { endMs } from '../platform/x509/path.ts';
 import { CA_ORGANIZATION } from './authority-state.ts';
 import { hasCa, idOf } from './certificates.ts';
@@ -117,7 +118,8 @@ export function planRetired({ kit, observed }: PlanInput, cas: readonly X509Cert
         `the issuer signs with CA ${names}, which was retired; members keep their current certificates. Switch to another CA. ` +
         `If its key is safe and you want to use it again, run "kubectl -n ${kit.namespace} annotate --overwrite configmap ${policyConfigMap(kit)} ${REINSTATE}=${id}"`,
     };
-  const marks = cas.flatMap(marksOf);
+  // Older records list a CA by its fingerprint too.
+  const marks = cas.flatMap((ca) => [...marksOf(ca), fingerprintOf(ca)]);
   return {
     kind: 'reinstate',
     cas: names,

@@ -61,13 +61,10 @@ const keyIdOf = ({ publicKey }: X509Certificate): string =>
     .update(publicKey.export({ type: 'spki', format: 'der' }))
     .digest('hex');
 
-/** How a retired CA is listed. Releases before 0.5 list and check only fingerprints. */
-export const marksOf = (ca: X509Certificate): string[] => [
-  idOf(ca),
-  fingerprintOf(ca),
-  keyIdOf(ca),
-];
+/** How a retired CA is listed. */
+export const marksOf = (ca: X509Certificate): string[] => [idOf(ca), keyIdOf(ca)];
 
+/** Older records list a CA by its fingerprint. */
 const isListed = ({ retiredCas }: Retirements, ca: X509Certificate): boolean =>
   retiredCas.includes(idOf(ca)) || retiredCas.includes(fingerprintOf(ca));
 

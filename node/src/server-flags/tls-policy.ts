@@ -26,8 +26,8 @@ export interface TlsPolicy extends OldCas {
   /** The scheme of the members' own peer and client URLs. */
   readonly advertise: 'http' | 'https';
   /**
-   * IDs and fingerprints of CAs that a rotation has replaced. Certificates that trust one are not
-   * loaded.
+   * IDs of CAs that a rotation has replaced, or fingerprints in older records. Certificates that
+   * trust one are not loaded.
    */
   readonly retiredCas?: readonly string[];
   /**

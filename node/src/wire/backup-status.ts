@@ -20,7 +20,7 @@ export interface BackupStatus {
     readonly bytes: number;
     readonly verificationMs: number;
   };
-  /** The name of the newest backup, verified or not. Version 0.8 does not record it. */
+  /** The name of the newest backup, verified or not. Absent in older records. */
   readonly lastBackup?: string | undefined;
   /** Set while nothing is deleted, to protect the backups of the cluster's other destination. */
   readonly notPrunedBecause?: string | undefined;

@@ -23,8 +23,8 @@ export interface ClientCertificates {
 export const HIDDEN = '(hidden)';
 
 /**
- * Keeps every entry and field: the reconciler of 0.9.0 ignores a report that lacks one, and may then
- * retire the old CA before clients have reconnected.
+ * Keeps every entry and field: the reconciler ignores a report that lacks one, and may then retire
+ * the old CA before clients have reconnected.
  */
 export const withoutNames = (clients: ClientCertificates): ClientCertificates => ({
   ...clients,

@@ -51,7 +51,7 @@ async function expectNamesOnlyForAdministrators(rotation: Rotation): Promise<voi
   expect(seriesIn(await plain('/metrics'))).toBe(hidden);
   for (const path of ['/probe/tls', '/metrics', '/debug/vars', '/binnacle/states'])
     expect(await plain(path)).not.toMatch(/"stale\\?"/);
-  // 0.9.0 ignores `clients` unless every entry has all of these fields.
+  // The reconciler ignores `clients` unless every entry has all of these fields.
   expect(JSON.parse(await plain('/probe/tls'))).toHaveProperty('clients', {
     oldCas,
     oldCaIdleMs: 0,

@@ -45,7 +45,7 @@ async function renewBadly(reader: Reader, db: Store): Promise<void> {
   assert.equal(await certificateIn(db, 'binnacle-peer-tls'), working);
 }
 
-/** As a release before 0.8 would have deployed it. */
+/** Deploys a flawed certificate without the reconciler's checks. */
 async function loseQuorum(reader: Reader, db: Store): Promise<void> {
   const { namespace } = db;
   await renew(reader, ['store.example.com']);

@@ -19,12 +19,12 @@ export interface TimelineRecord {
    */
   readonly id: string;
   readonly cluster: Owner & { readonly id: string };
-  /** That of the cluster when the timeline began. Versions before 0.11 do not record it. */
+  /** That of the cluster when the timeline began. Absent in older records. */
   readonly installation?: Installation | undefined;
   readonly reason: TimelineReason;
   /** The cluster's newest timeline before this one. */
   readonly previous: string | null;
-  /** Where `previous` ended when this one began. Version 0.3 does not record it. */
+  /** Where `previous` ended when this one began. Absent in older records. */
   readonly previousEndIndex?: number | undefined;
   /** Where the timeline's first segment starts. */
   readonly start: Point;
@@ -36,6 +36,6 @@ export interface BaseLink {
   readonly start: Point;
   /** The earliest point that this backup is known to precede. */
   readonly end: Point;
-  /** A copy of the timeline's record. Version 0.3 does not store it. */
+  /** A copy of the timeline's record. Absent in older manifests. */
   readonly record?: TimelineRecord | undefined;
 }

@@ -17,7 +17,7 @@ const takeoverRecord = z.object({
   etcdVersion: z.string(),
   /** The revision is the last one with etcd. The alias is a subchart's key in the values, or ''. */
   release: z.object({ name: z.string(), revision: z.number(), alias: z.string() }).optional(),
-  /** Records of 0.9.0 lack these four. */
+  /** These four are absent in older records. */
   isDeployedByTool: z.boolean().default(false),
   needsOutage: z.boolean().default(false),
   hasPeerTls: z.boolean().optional(),

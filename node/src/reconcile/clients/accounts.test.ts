@@ -28,7 +28,13 @@ test.each([
   },
 );
 
-test('the state of version 0.3 is read, and written for a downgrade', () => {
+test('a state needs a ledger or credentials', () => {
+  const state = parseClientState('{"ledger":{"shop":2},"applied":"a","users":{}}');
+  expect([...state.ledger]).toEqual([['shop', 2]]);
+  expect(parseClientState('{"applied":"a","serial":4,"users":{}}')).toEqual(NO_CLIENT_STATE);
+});
+
+test('a state without a ledger is read, and its credentials are written for a rollback', () => {
   const credentials = {
     shop: { serial: 3, generation: 2, isRemoved: false },
     web: { serial: 1, generation: 1, isRemoved: true },
@@ -51,7 +57,7 @@ test('a damaged state is read as one that can be written and read again', async 
   const field = fc.oneof(fc.jsonValue(), fc.constant({}));
   const stored = fc.record(
     { ledger: field, credentials: field, users: field, report: field },
-    { requiredKeys: ['credentials'] },
+    { requiredKeys: [] },
   );
   await fc.assert(
     fc.property(stored, (value) => {

@@ -39,7 +39,7 @@ export class Ownership {
     return managedNames(this.keys, kind);
   }
 
-  /** Version 0.3 recorded only the users. A user's generation is at most the serial in its name. */
+  /** Older records have only the users. A user's generation is at most the serial in its name. */
   get ledger(): Ledger {
     return mergeLedgers(
       this.names('user')

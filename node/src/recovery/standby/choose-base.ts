@@ -185,7 +185,7 @@ function isRelated(
   let current: Timeline | undefined = timeline;
   while (current !== undefined && current.reason !== 'unrelated') {
     const { previous, cluster }: Timeline = current;
-    // Before 0.10, a backup does not show whose data a restored cluster has.
+    // An older backup does not show whose data a restored cluster has.
     if (cluster.id !== origin.sourceId && lineage !== undefined) return false;
     if (previous === origin.timeline) return true;
     current = timelines.find(({ id }) => id === previous && compareTimelines(id, current!.id) < 0);

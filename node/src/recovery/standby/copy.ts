@@ -24,7 +24,7 @@ export interface Origin {
   /** Undefined until the copy has an entry of version 0.11, and for members started by hand. */
   readonly installation?: Installation | undefined;
   readonly timeline: string;
-  /** That of the last segment, or '' if it is not encrypted. Version 0.10 does not record it. */
+  /** That of the last segment, or '' if it is not encrypted. Absent in older records. */
   readonly keyId?: string | undefined;
   readonly formerMembers: readonly string[];
   /** The last timestamp entry that the copy has. */

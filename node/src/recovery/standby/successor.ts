@@ -48,7 +48,7 @@ export const successorAt = (
 /** Whether a step-down is one at which this installation may be promoted. */
 export function isStepDownFor(stepDown: StepDown, own: { name: string; id: string }): boolean {
   const { isSuperseded, successorId, successor } = stepDown;
-  // Version 0.10 recorded only the name.
+  // Older records have only the name.
   return !isSuperseded && (successorId ? successorId === own.id : successor === own.name);
 }
 

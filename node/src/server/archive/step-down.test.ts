@@ -8,7 +8,7 @@ const CURRENT = '{"etcdserver":"3.7.3","canStepDown":true}';
 
 test.each([
   ['is of this version', CURRENT, 1],
-  ['runs etcd or 0.9.0', '{"etcdserver":"3.7.3"}', 0],
+  ['runs etcd', '{"etcdserver":"3.7.3"}', 0],
   ['is unreachable', undefined, 0],
 ])('a step-down while a member %s', async (_, response, proposals) => {
   const members = ['m1', 'm2', 'm3'].map((name, i) => ({ id: BigInt(i), name, peerUrls: [name] }));
