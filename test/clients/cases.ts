@@ -1,4 +1,4 @@
-/** The rows of docs/tasks/member-failures.md, as faults of three members. */
+/** The rows of docs/design/failures.md, as faults of three members. */
 import {
   FOLLOWER,
   LEADER,

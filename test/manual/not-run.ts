@@ -16,7 +16,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'certificates#rotate-only-the-leaf-certificates',
     'certificates#change-the-tls-mode',
     'disaster-recovery#restore-after-all-volumes-are-lost',
-    'disaster-recovery#clone-a-cluster',
+    'clone-a-cluster#clone-a-cluster',
   ],
   'runs the tests themselves': ['README#quick-start/3'],
   'needs packed archives, a Git host and a registry; the package phase tests the installations': [
@@ -28,8 +28,8 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'install#install-only-the-client',
   ],
   "needs cert-manager's controllers; the certificates phase tests the change of issuer": [
-    'certificates#use-cert-manager-or-your-own-certificates',
-    'certificates#use-cert-manager-or-your-own-certificates/2',
+    'certificate-issuers#use-cert-manager-or-your-own-certificates',
+    'certificate-issuers#use-cert-manager-or-your-own-certificates/2',
   ],
   "needs copies of the nodes' volumes; test/e2e/scenarios/backups.e2e.test.ts runs the block": [
     'disaster-recovery#adopt-copied-volumes',
@@ -47,7 +47,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'disaster-recovery#recover-from-quorum-loss',
   ],
   'needs a control plane node; test/integration/kubeadm/salvage.integration.test.ts runs the block':
-    ['data-corruption#salvage-on-a-kubeadm-node'],
+    ['disaster-recovery#salvage-on-a-kubeadm-node'],
 };
 
 /** Single lines of the other blocks, by a pattern. */

@@ -64,9 +64,9 @@ export const RUN_PAGES = [
     'object-storage',
     'restore-data',
     'disaster-recovery',
-    'data-corruption',
-    'diverged-member',
+    'clone-a-cluster',
     'certificates',
+    'certificate-issuers',
   ].map((name) => `docs/tasks/${name}.md`),
 ];
 

@@ -48,18 +48,18 @@ test('links point to existing files and headings', () => {
   expect(broken).toEqual([]);
 });
 
-test('pages that sources, scripts and messages refer to exist', () => {
+test('pages and headings that sources, scripts and messages refer to exist', () => {
   const named = allFiles
     .filter((path) => !path.startsWith('test/') && !pages.includes(path))
     .flatMap((path) =>
       linesOf(path).flatMap((line) =>
-        (line.match(/(?<![\w./-])(docs|helm|images|infra|node)\/[\w./-]+\.md\b/g) ?? []).map(
-          (page) => ({ path, page }),
-        ),
+        (
+          line.match(/(?<![\w./-])(docs|helm|images|infra|node)\/[\w./-]+\.md\b(#[\w-]+)?/g) ?? []
+        ).map((page) => ({ path, page })),
       ),
     );
   expect(named.length).toBeGreaterThan(3);
-  expect(named.filter(({ page }) => !isThere(page))).toEqual([]);
+  expect(named.filter(({ page }) => isBroken('README.md', page))).toEqual([]);
 });
 
 /**

@@ -42,11 +42,7 @@ const OF_ONE_MACHINE = [
 ];
 
 /** Where such a path is part of what is being tested or documented. */
-const ALLOWED_PATHS = new Set([
-  'test/tidy/outside.test.ts',
-  'LICENSE',
-  'docs/tasks/data-corruption.md',
-]);
+const ALLOWED_PATHS = new Set(['test/tidy/outside.test.ts', 'LICENSE']);
 
 test('no file contains a machine-specific path or registry host', () => {
   const wrong = allFiles

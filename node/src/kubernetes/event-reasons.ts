@@ -46,7 +46,7 @@ export const MEMBERSHIP_EVENTS = {
   ),
   DataDiverged: warning(
     "The member's data contradicts the cluster's history, and may be the only copy of some writes. The member does not start.",
-    'Copy the volume, then [recover the member](../tasks/diverged-member.md).',
+    'Copy the volume, then [recover the member](../tasks/disaster-recovery.md#recover-a-diverged-member).',
   ),
   ForeignVolume: warning(
     "The volume holds another pod's data. The member does not start.",
@@ -54,7 +54,7 @@ export const MEMBERSHIP_EVENTS = {
   ),
   InvalidCertificate: warning(
     'A joining pod found that its certificates lack its name, or that members would reject them. It waits, except that a replaced or temporary member joins without its name in the server certificate.',
-    '[Correct the Secret](../tasks/certificates.md#correct-a-rejected-certificate). The pod continues automatically.',
+    '[Correct the Secret](../tasks/certificate-issuers.md#correct-a-rejected-certificate). The pod continues automatically.',
   ),
   OverlookedData: warning(
     'A backup was restored automatically although this volume had data, which may be newer. The member keeps it, and does not start.',

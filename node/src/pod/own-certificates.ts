@@ -25,7 +25,7 @@ export interface CertificateVerdict {
 const WAITS_FOR_MEMBERS = ['WaitingForMembers', 'WaitingForQuorum'];
 
 const ADVICE =
-  'Correct the Secret that `kubectl binnacle status` names; see docs/tasks/certificates.md';
+  'Correct the Secret that `kubectl binnacle status` names; see docs/tasks/certificate-issuers.md';
 
 /** Undefined unless members dial each other with TLS. */
 export function ownCertificates(

@@ -6,7 +6,7 @@ import { quorumServes } from './views.ts';
 
 const ADVICE =
   'correct the peer certificate, which members reload automatically, also without a quorum. Until then, do not restart or remove a member; no data is lost. ' +
-  'On Kubernetes, `kubectl binnacle status` names the Secret; see docs/tasks/certificates.md';
+  'On Kubernetes, `kubectl binnacle status` names the Secret; see docs/tasks/certificate-issuers.md';
 
 export function peerCertificateFindings(seen: Observation): Finding[] {
   const failures = seen.endpoints.flatMap((one) =>

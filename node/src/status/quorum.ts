@@ -161,10 +161,10 @@ function marginFindings(seen: Observation, voters: readonly Voter[], spare: numb
   const restart =
     bestView(seen)?.canCommit === true
       ? 'restart the member; if its disk is lost, remove it and add it again with an empty disk (automatic on Kubernetes)'
-      : 'check that the member is running and reachable from this machine; see docs/tasks/member-failures.md';
+      : 'check that the member is running and reachable from this machine; see docs/tasks/troubleshooting.md';
   const advice =
     down.length === 0
-      ? 'check the disk and the peer links of each such member; see docs/tasks/member-failures.md'
+      ? 'check the disk and the peer links of each such member; see docs/tasks/troubleshooting.md'
       : adviceFor(seen, down, restart);
   return [{ severity: 'warning', what: `${faults}; ${margin}`, advice, ...DEGRADED }];
 }

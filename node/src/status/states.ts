@@ -19,7 +19,7 @@ const critical = (what: string, advice: string): State => ({ severity: 'critical
 const warning = (what: string, advice: string): State => ({ severity: 'warning', what, advice });
 const note = (what: string, advice: string): State => ({ severity: 'note', what, advice });
 
-const DIVERGED = 'see docs/tasks/diverged-member.md';
+const DIVERGED = 'see docs/tasks/disaster-recovery.md#recover-a-diverged-member';
 const WITHOUT_QUORUM =
   'Without a quorum, run `binnacle recover`, which continues from the newest remaining disk and gives up the writes that only the lost disks had';
 const START_OR_REMOVE = `start those members. If one is permanently lost and the others have a quorum, remove it. ${WITHOUT_QUORUM}`;
@@ -139,11 +139,11 @@ export const STATES = {
   ),
   damaged: critical(
     'has a damaged database, so it rejects reads of the damaged pages and provides no snapshot or backup',
-    'with --data-check it is rebuilt as soon as an intact member is reachable, so start any member that is down. If the others run etcd and have a quorum, copy its data directory and replace it; see docs/tasks/data-corruption.md',
+    'with --data-check it is rebuilt as soon as an intact member is reachable, so start any member that is down. If the others run etcd and have a quorum, copy its data directory and replace it; see docs/tasks/disaster-recovery.md#repair-a-damaged-database',
   ),
   'damaged-alone': critical(
     'has a damaged database, so it rejects reads of the damaged pages, and no other member can rebuild it',
-    'save the readable keys with `binnacle util salvage`. Then restore them, or the newest backup or archive point with `binnacle restore --in-place --no-safety-backup`; see docs/tasks/data-corruption.md',
+    'save the readable keys with `binnacle util salvage`. Then restore them, or the newest backup or archive point with `binnacle restore --in-place --no-safety-backup`; see docs/tasks/disaster-recovery.md#repair-a-damaged-database',
   ),
   'no-majority': critical(
     'has data that no majority confirms, so it provides no snapshot or backup, and serves no clients if the others agree',
@@ -155,7 +155,7 @@ export const STATES = {
   ),
   'disk-stalled': warning(
     'has a stalled disk: a sync has not finished, so it is not ready and does not count toward the quorum',
-    'check the disk and what else writes to it. If the others have a quorum, keep the disk and replace the member; see docs/tasks/member-failures.md',
+    'check the disk and what else writes to it. If the others have a quorum, keep the disk and replace the member; see docs/tasks/troubleshooting.md',
   ),
   'audit-blocking': critical(
     'rejects audited requests in blocking mode',

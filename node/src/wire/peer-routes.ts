@@ -127,7 +127,7 @@ export const PEER_ROUTES = {
     methods: ['GET'],
     isRouted: true,
     purpose:
-      'Returns checksums of committed entries, to detect a [diverged member](../tasks/diverged-member.md)',
+      'Returns checksums of committed entries, to detect a [diverged member](../tasks/disaster-recovery.md#recover-a-diverged-member)',
   },
   stopped: {
     path: '/binnacle/stopped',

@@ -23,10 +23,10 @@ const cwd = mkdtempSync(join(tmpdir(), 'binnacle-manual-'));
 symlinkSync(join(repositoryDirectory, 'helm'), join(cwd, 'helm'));
 afterAll(() => rmSync(cwd, { recursive: true }));
 
-async function render(anchor: string, continuous: boolean): Promise<Rendered[]> {
+async function render(section: string, continuous: boolean): Promise<Rendered[]> {
   const backup = { enabled: true, continuous, destination: { kind: 's3', s3: { bucket: 'ours' } } };
   writeFileSync(join(cwd, 'values.yaml'), JSON.stringify({ backup }));
-  const offline = commandsOf(`disaster-recovery#${anchor}/2`)
+  const offline = commandsOf(`${section}/2`)
     .replace(/^helm (upgrade --)?install/, '"$HELM" template')
     .replaceAll(/^kubectl .*/gm, '');
   const env = { ...process.env, HELM: oracle('helm'), KUBECONFIG: '/dev/null' };
@@ -42,7 +42,10 @@ function settingsIn(objects: readonly Rendered[]): unknown {
 
 describe.skipIf(!hasHelm).for([true, false])('archiving: %s', (isArchiving) => {
   test('a lost cluster restores from its own destination, with the workloads that the pages name', async () => {
-    const objects = await render('restore-after-all-volumes-are-lost', isArchiving);
+    const objects = await render(
+      'disaster-recovery#restore-after-all-volumes-are-lost',
+      isArchiving,
+    );
     const destination = { bucket: 'ours', prefix: 'default/binnacle/' };
     expect(settingsIn(objects)).toMatchObject({
       backup: { destination },
@@ -60,7 +63,7 @@ describe.skipIf(!hasHelm).for([true, false])('archiving: %s', (isArchiving) => {
   });
 
   test('a clone reads from its source, and writes elsewhere', async () => {
-    expect(settingsIn(await render('clone-a-cluster', isArchiving))).toMatchObject({
+    expect(settingsIn(await render('clone-a-cluster#clone-a-cluster', isArchiving))).toMatchObject({
       backup: { destination: { prefix: 'staging/binnacle/' } },
       bootstrap: { cluster: 'prod/binnacle', destination: { prefix: 'prod/binnacle/' } },
     });

@@ -142,9 +142,9 @@ test(
     expect(logOf(member)).toMatch(/newest backup or archive point.*binnacle util salvage/);
     const values = { '/var/lib/binnacle': member.dataDir };
     const [doctor = '', salvage = ''] = [
-      'detect-and-repair-corruption',
+      'repair-a-damaged-database',
       'salvage-damaged-databases',
-    ].map((anchor) => withValues(commandsOf(`data-corruption#${anchor}`), values));
+    ].map((anchor) => withValues(commandsOf(`disaster-recovery#${anchor}`), values));
     const shell = shellFor(cluster);
     const findings = await runInShell(doctor, shell);
     expect(findings.stdout).toMatch(/m1 has a damaged database[^]*binnacle util salvage/);

@@ -1,4 +1,4 @@
-// Follows docs/tasks/data-corruption.md on a single member with authentication.
+// Follows docs/tasks/disaster-recovery.md#repair-a-damaged-database on a single member with authentication.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -38,7 +38,7 @@ test(
       return stdout;
     };
     const [restore = '', salvage = '', save = ''] = BLOCKS.map((anchor) =>
-      withValues(commandsOf(`data-corruption#${anchor}`), {
+      withValues(commandsOf(`disaster-recovery#${anchor}`), {
         '/var/lib/binnacle': member.dataDir,
         '--in-place': '--in-place --yes=binnacle',
       }).trim(),

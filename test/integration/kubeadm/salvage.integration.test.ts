@@ -16,7 +16,7 @@ test('salvaged data replaces the data directory, with the writes since the last 
   mkdirSync(join(manifests, '.stopped'));
   renameSync(join(manifests, 'etcd.yaml'), join(manifests, '.stopped/etcd.yaml'));
 
-  const commands = commandsOf('data-corruption#salvage-on-a-kubeadm-node');
+  const commands = commandsOf('disaster-recovery#salvage-on-a-kubeadm-node');
   const paths = { '/var/lib/binnacle-backup': node.directory, '/var/lib/etcd': dataDir };
   const variables = { BINNACLE_KUBERNETES_DIR: node.directory, ETCDCTL_ENDPOINTS: undefined };
   const script = `${withValues(commands, paths)}\necho finished`;

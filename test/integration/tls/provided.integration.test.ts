@@ -227,7 +227,7 @@ test("the manual's table has the names that are verified", () => {
         `| ${role} | \`${name.replace(/-\d\./, '-N.')}\` | ${verifiedBy} |\n`,
     ),
   );
-  const page = readFileSync(join(repositoryDirectory, 'docs/tasks/certificates.md'), 'utf8');
+  const page = readFileSync(join(repositoryDirectory, 'docs/tasks/certificate-issuers.md'), 'utf8');
   expect(page).toContain(`| --- |\n${[...new Set(rows)].join('')}\n`);
 });
 
@@ -235,7 +235,7 @@ test("the manual's commands create a set that is accepted, and connects", async 
   const cwd = mkdtempSync(join(tmpdir(), 'binnacle-openssl-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const blocks = ['', '/2'].map((suffix) =>
-    commandsOf(`certificates#create-the-certificates${suffix}`),
+    commandsOf(`certificate-issuers#create-the-certificates${suffix}`),
   );
   execFileSync('bash', ['-ec', blocks.join('').replaceAll('.db.', '.c.')], { cwd, stdio: 'pipe' });
   const read = (name: string) => readFileSync(join(cwd, name), 'utf8');

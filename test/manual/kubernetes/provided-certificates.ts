@@ -63,7 +63,7 @@ async function loseQuorum(reader: Reader, db: Store): Promise<void> {
 export const providedCertificates: OnKubernetes = {
   title: 'provide certificates, renew them badly and well, and scale',
   blocks: {
-    certificates: [
+    'certificate-issuers': [
       'create-the-certificates',
       'create-the-certificates/2',
       'create-the-certificates/3',

@@ -74,7 +74,10 @@ export const mistakes: OnKubernetes = {
 
 export const lostVolumes: OnKubernetes = {
   title: 'lose all volumes, set bootstrap.from, and clone the cluster',
-  blocks: { 'disaster-recovery': ['restore-after-all-volumes-are-lost/2', 'clone-a-cluster/2'] },
+  blocks: {
+    'disaster-recovery': ['restore-after-all-volumes-are-lost/2'],
+    'clone-a-cluster': ['clone-a-cluster/2'],
+  },
   async run(reader, db) {
     const s3 = await installWithArchive(db);
     await db.step('lose the volume', { disruption: 'outage' }, async () => {

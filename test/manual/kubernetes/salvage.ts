@@ -15,7 +15,7 @@ const DAMAGE = `
 
 export const salvage: OnKubernetes = {
   title: 'salvage three damaged volumes',
-  blocks: { 'data-corruption': ['salvage-on-kubernetes', 'salvage-on-kubernetes/2'] },
+  blocks: { 'disaster-recovery': ['salvage-on-kubernetes', 'salvage-on-kubernetes/2'] },
   async run(reader, db) {
     // The data check would repair each member before the next is damaged.
     await db.install({ backup: { enabled: true }, storage: { dataCheck: false } });

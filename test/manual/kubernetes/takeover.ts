@@ -73,7 +73,7 @@ export const takeover = (hasTls: boolean): OnKubernetes => ({
   title: `take over a running etcd ${hasTls ? 'with TLS' : 'in plain mode'}, and return to it`,
   blocks: {
     'migrate-from-bitnami': [FORWARD, `${FORWARD}/2`, `${FORWARD}/3`, BACK, `${BACK}/2`],
-    ...(hasTls && { certificates: CERTIFICATES }),
+    ...(hasTls && { 'certificate-issuers': CERTIFICATES }),
   },
   release: 'my-etcd',
   async run(reader, db) {

@@ -9,8 +9,8 @@ import { dataOf, put, startMembers, withClient } from './members.ts';
 export const corruption: Scenario = {
   title: 'salvage and restore a damaged member',
   blocks: {
-    'data-corruption': [
-      'detect-and-repair-corruption',
+    'disaster-recovery': [
+      'repair-a-damaged-database',
       'restore-over-a-damaged-member',
       'salvage-damaged-databases',
       'salvage-damaged-databases/2',
@@ -31,10 +31,7 @@ export const corruption: Scenario = {
     member.start();
     await cluster.untilHealthy();
     await assert.rejects(reader.type('binnacle ctl get /account'), /damaged/);
-    await assert.rejects(
-      reader.follow('detect-and-repair-corruption'),
-      /m1 has a damaged database/,
-    );
+    await assert.rejects(reader.follow('repair-a-damaged-database'), /m1 has a damaged database/);
     const name = backupNameIn(await reader.follow('salvage-damaged-databases/2'));
 
     await reader.follow('restore-over-a-damaged-member');
@@ -46,7 +43,7 @@ export const corruption: Scenario = {
 
 export const diverged: Scenario = {
   title: 'find the writes that only a diverged member has',
-  blocks: { 'diverged-member': ['find-the-lost-writes', 'find-the-lost-writes/2'] },
+  blocks: { 'disaster-recovery': ['find-the-lost-writes', 'find-the-lost-writes/2'] },
   async run(reader) {
     const cluster = await startMembers(reader, { members: 3 });
     const absent = cluster.member(0);

@@ -78,5 +78,8 @@ function reportLines(result: Salvage, output: string): string[] {
     lines.push('These names come from the damaged pages, so the list may be wrong or incomplete.');
   for (const warning of warnings) lines.push(`Warning: ${warning}.`);
   if (gaps.length + warnings.length === 0) lines.push('Nothing is lost.');
-  return [...lines, 'Restore the file like a backup: see docs/tasks/data-corruption.md.'];
+  return [
+    ...lines,
+    'Restore the file like a backup: see docs/tasks/disaster-recovery.md#salvage-damaged-databases.',
+  ];
 }

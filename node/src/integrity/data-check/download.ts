@@ -116,7 +116,7 @@ export class Download {
     const conflict = firstConflict(landmarks(), theirs ?? []);
     if (conflict === undefined) return;
     throw new Error(
-      `the peer has another history (${conflictText(conflict)}); see docs/tasks/diverged-member.md`,
+      `the peer has another history (${conflictText(conflict)}); see docs/tasks/disaster-recovery.md#recover-a-diverged-member`,
     );
   }
 

@@ -13,7 +13,7 @@ export class DivergedError extends Error {
 
   constructor({ dataDir }: DataPaths, reason: string) {
     super(
-      `this member has stopped because its data contradicts the cluster's history: ${reason}. Either the cluster lost committed writes when a disk was rolled back, only some members were restored, or this member's database is damaged. ${dataDir} is kept, and may hold the only copy of those writes. Copy it before you replace the member; see docs/tasks/diverged-member.md`,
+      `this member has stopped because its data contradicts the cluster's history: ${reason}. Either the cluster lost committed writes when a disk was rolled back, only some members were restored, or this member's database is damaged. ${dataDir} is kept, and may hold the only copy of those writes. Copy it before you replace the member; see docs/tasks/disaster-recovery.md#recover-a-diverged-member`,
     );
     this.reason = reason;
   }

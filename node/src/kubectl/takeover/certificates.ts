@@ -22,7 +22,7 @@ export interface Source {
 }
 
 const REMEDIES: Record<Role, string> = {
-  server: 'reissue it (docs/tasks/certificates.md#provide-your-own-secrets)',
+  server: 'reissue it (docs/tasks/certificate-issuers.md#provide-your-own-secrets)',
   peer: 'name a Secret with another peer certificate in --peer-secret',
   client: 'name a Secret with another client certificate in --client-secret',
 };

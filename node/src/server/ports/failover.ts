@@ -1,6 +1,6 @@
 // Sends clients to another member while this one cannot serve, by failing their calls with
 // NOT_CONNECTED. This applies only to the clients in known-clients.ts. All other calls wait and
-// time out as in etcd. See docs/tasks/member-failures.md.
+// time out as in etcd. See docs/design/failures.md.
 import { interceptMethod, requiresLeader, type Registration } from '../../api/index.ts';
 import {
   crc32c,

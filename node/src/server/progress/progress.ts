@@ -1,6 +1,6 @@
 // Answers two questions for everything that depends on them: does a member advance, and can the
 // cluster commit, with what margin? Heartbeats and reads need neither a disk nor a large packet, so
-// the answers come from log positions. See docs/tasks/member-failures.md.
+// the answers come from log positions. See docs/design/failures.md.
 import { quorumOf, type Membership } from '../../apply/index.ts';
 import { NO_MEMBER, type Logger, type MemberId } from '../../base/index.ts';
 import type { Router } from '../../peer/index.ts';
