@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Manifest } from './manifest.ts';
-import { expired } from './retention.ts';
+import { expired, newestOfCluster } from './retention.ts';
 import { VERIFIED, manifestAt } from './testing/manifests.ts';
 
 const NOW = new Date('2026-11-21T12:00:00Z');
@@ -89,4 +89,11 @@ test('backups dated in the future do not evict those taken after the clock was c
   );
   const gone = expired([...ahead, ...right], { count: 2, days: 0 }, NOW);
   expect(gone.map(({ savedAt }) => savedAt.slice(0, 10))).toEqual(['2026-11-18']);
+});
+
+test("neither an import nor a backup from the future is the cluster's newest", () => {
+  const ahead = manifestAt('2027-11-21T00:00:00Z');
+  const imported = manifestAt('2026-11-20T00:00:00Z', { reason: 'imported' });
+  const own = manifestAt('2026-11-19T00:00:00Z');
+  expect(newestOfCluster([ahead, imported, own], NOW)).toBe(own);
 });

@@ -306,7 +306,7 @@ function deadEnd(
       `${name} must join the cluster because ${why}, but there is no member to join. Its own data is untouched; binnacle recover can rebuild the cluster from it`,
     );
   }
-  if (setAside || !areEmpty) return undefined;
+  if (!areEmpty) return undefined;
   return refuse(
     'AllVolumesEmpty',
     `${record} shows that a cluster existed, but no member has data, so a new cluster will not be bootstrapped automatically. If the StatefulSet was scaled down to ${replicas}, scale it back up first: the other volumes may have the data. To restore a backup, run \`kubectl binnacle restore\`. To abandon the data and start empty, ${checksBackups ? 'set backup.startEmpty, and ' : ''}delete that ConfigMap`,

@@ -59,7 +59,10 @@ function hasLostQuorum({ members }: Observed): boolean {
 
 const isResponse = (report: Slot['report']): boolean => typeof report !== 'string';
 
-/** Empty if every other member is ready, has caught up, and sees the others as working voters. */
+/**
+ * Empty if every other member is ready, has caught up, and sees the others as working voters. The
+ * cluster must have no members outside the StatefulSet.
+ */
 export function obstaclesToStopping(target: Slot, state: Observed): Obstacle[] {
   const others = state.members.filter((slot) => slot !== target);
   const obstacles = unhealthyAmong(others, state);
@@ -75,10 +78,7 @@ export function obstaclesToStopping(target: Slot, state: Observed): Obstacle[] {
   const leader = state.members.find(({ ordinal }) => views.some((one) => one.leader === ordinal));
   if (leader?.pod && runsEtcd(leader.pod))
     return [{ text: `${leader.name} leads with etcd, until \`kubectl binnacle takeover\` runs` }];
-  const voters = Math.max(...views.map((view) => view.voters.length));
-  return voters > state.members.length && others.length <= voters / 2
-    ? [{ text: 'the quorum depends on members outside the StatefulSet' }]
-    : [];
+  return [];
 }
 
 /** Unlike a volume replacement, a rollout accepts members of etcd, and needs ready pods. */
