@@ -190,7 +190,7 @@ export class TestStatefulSet {
     this.api.put(statefulSetsIn(this.namespace), {
       metadata: { name: NAME, ...metadata },
       spec: { replicas },
-    } as never); // the fake stores any object
+    });
   }
 
   forgetStatefulSet(): void {
@@ -207,13 +207,13 @@ export class TestStatefulSet {
     this.api.put(configMapsIn(this.namespace), {
       metadata: { name: `${NAME}-cluster` },
       data,
-    } as never); // the fake stores any object
+    });
   }
 
   /** Without data, the Secret is as the reconciler creates it. */
   putProgress(data: Readonly<Record<string, string>>): void {
     const secret = { metadata: { name: `${NAME}-progress` }, data };
-    this.api.put(`/api/v1/namespaces/${this.namespace}/secrets`, secret as never); // as above
+    this.api.put(`/api/v1/namespaces/${this.namespace}/secrets`, secret);
   }
 
   get progress(): Record<string, string> {

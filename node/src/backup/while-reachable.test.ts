@@ -1,12 +1,11 @@
 import { expect, test } from 'vitest';
-import type { Client } from '../client/index.ts';
 import { whileReachable } from './while-reachable.ts';
 
 /** A client whose member responds `responses` times and then fails. */
-function clientOf(responses: number): Pick<Client, 'maintenance'> {
+function clientOf(responses: number) {
   const status = () =>
     responses-- > 0 ? Promise.resolve() : Promise.reject(new Error('no connection'));
-  return { maintenance: { status } } as unknown as Client; // only this part is used
+  return { maintenance: { status } };
 }
 
 test('work is aborted when the member becomes unreachable', async () => {

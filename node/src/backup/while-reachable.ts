@@ -3,13 +3,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../client/index.ts';
 
+interface StatusQuery {
+  status(...args: Parameters<Client['maintenance']['status']>): Promise<unknown>;
+}
+
 const POLL_INTERVAL_MS = 2_000;
 /** A busy member may be slow to respond. */
 const POLL_TIMEOUT_MS = 10_000;
 
 /** Aborts `work` with the health check's error when the member stops responding. */
 export async function whileReachable<T>(
-  { maintenance }: Pick<Client, 'maintenance'>,
+  { maintenance }: { readonly maintenance: StatusQuery },
   endpoint: string,
   work: (signal: AbortSignal) => Promise<T>,
   pauseMs = POLL_INTERVAL_MS,

@@ -31,7 +31,7 @@ beforeEach(async () => {
   fake.put('/apis/apps/v1/namespaces/shop/statefulsets', {
     metadata: { name: 'b' },
     spec: { replicas: 3 },
-  } as never); // the fake keeps any object
+  });
   const kubernetes = { statefulSet: 'b', service: 'b-headless', clusterDomain: 'cluster.local' };
   const pods = podsOf(kubernetes, { POD_NAME: 'b-0', POD_NAMESPACE: 'shop' });
   records = new RecordStore(api, pods);

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { SILENT_LOGGER } from '../base/index.ts';
 import { FakeClock } from '../base/testing/fake-clock.ts';
-import { LEADER_ZONES, type KubernetesApi, type StatefulSet } from '../kubernetes/index.ts';
+import { LEADER_ZONES, type StatefulSet } from '../kubernetes/index.ts';
 import { realWorld } from '../platform/index.ts';
 import { LeaderZone } from './leader-zone.ts';
 import { podsOf } from './pods.ts';
@@ -23,7 +23,7 @@ const slices = (zone?: string) => [
 function setUp() {
   const clock = new FakeClock();
   const list = vi.fn().mockResolvedValue(slices('south'));
-  const api = { list } as unknown as KubernetesApi;
+  const api = { list };
   const world = { ...realWorld(), clock };
   const leaderZone = new LeaderZone({ api, pods, world, logger: SILENT_LOGGER });
   const isListedIn = (zones?: string) => {

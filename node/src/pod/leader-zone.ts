@@ -16,7 +16,7 @@ const RETRY_MS = 30_000;
 interface LeaderZoneDeps {
   readonly world: World;
   readonly logger: Logger;
-  readonly api: KubernetesApi;
+  readonly api: Pick<KubernetesApi, 'list'>;
   readonly pods: Pods;
 }
 

@@ -30,7 +30,7 @@ beforeEach(async () => {
   fake.put('/apis/apps/v1/namespaces/shop/statefulsets', {
     metadata,
     spec: { replicas: 3 },
-  } as never); // the fake keeps any object
+  });
   clock = new FakeClock();
   state = SILENT;
   looks = 0;

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import type { Client } from '../../client/index.ts';
 import { runLoad, type Load } from './load.ts';
 
 const LOAD: Load = {
@@ -20,7 +19,7 @@ function fakeClient() {
     keys.push(key);
     if (keys.length % 10 === 0) throw new Error('no space');
   };
-  return { keys, client: { put } as unknown as Client };
+  return { keys, client: { put } };
 }
 
 test('writes the requested number of distinct keys and counts errors', async () => {

@@ -4,7 +4,10 @@ import { randomBytes } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { setTimeout } from 'node:timers/promises';
 import { messageOf } from '../../base/index.ts';
-import type { Client } from '../../client/index.ts';
+
+interface Writer {
+  put(key: Uint8Array, value: Uint8Array, options: { timeoutMs: number }): Promise<unknown>;
+}
 
 export interface Load {
   readonly prefix: string;
@@ -32,7 +35,7 @@ export interface LoadResult {
 const RANDOM_BYTES = 9;
 
 /** @param connections the puts are distributed across these */
-export async function runLoad(connections: readonly Client[], load: Load): Promise<LoadResult> {
+export async function runLoad(connections: readonly Writer[], load: Load): Promise<LoadResult> {
   const { prefix, keyBytes, signal } = load;
   const value = new Uint8Array(load.valueBytes);
   const rest = Buffer.alloc(keyBytes - RANDOM_BYTES);
@@ -41,7 +44,7 @@ export async function runLoad(connections: readonly Client[], load: Load): Promi
   const beganMs = performance.now();
   const before = performance.eventLoopUtilization();
   const turns = pace(load, beganMs);
-  const work = async (client: Client): Promise<void> => {
+  const work = async (client: Writer): Promise<void> => {
     while (!signal.aborted && (await turns())) {
       const key = Buffer.concat([Buffer.from(prefix), randomBytes(RANDOM_BYTES), rest]);
       const sentMs = performance.now();

@@ -71,7 +71,7 @@ export class FakeApi {
   /**
    * Stores an object directly in a collection such as `/apis/apps/v1/namespaces/ns/statefulsets`.
    */
-  put(collection: string, object: KubernetesObject | Stored): void {
+  put<T extends KubernetesObject | Stored>(collection: string, object: T): void {
     this.store(`${collection}/${object.metadata.name ?? ''}`, object as Stored);
   }
 

@@ -1,6 +1,5 @@
 import { expect, test, vi } from 'vitest';
 import { realRandom } from '../../platform/index.ts';
-import type { Member } from '../member/member.ts';
 import { versionFromJson } from '../migration/member-version.ts';
 import { stepDownFor } from './step-down.ts';
 
@@ -13,8 +12,12 @@ test.each([
 ])('a step-down while a member %s', async (_, response, proposals) => {
   const members = ['m1', 'm2', 'm3'].map((name, i) => ({ id: BigInt(i), name, peerUrls: [name] }));
   const propose = vi.fn();
-  const parts = { localId: 0n, membership: { list: () => members }, state: { stepDown: {} } };
-  const member = { ...parts, world: { random: realRandom }, propose } as unknown as Member;
+  const parts = {
+    localId: 0n,
+    membership: { list: () => members },
+    state: { stepDown: { current: undefined } },
+  };
+  const member = { ...parts, world: { random: realRandom }, propose };
   const version = async ([url]: readonly string[]) => {
     const body = url === 'm3' ? response : CURRENT;
     return body === undefined ? undefined : versionFromJson(body);

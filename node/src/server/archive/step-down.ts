@@ -1,20 +1,30 @@
 // Proposes the entry with which the cluster stops serving (apply/step-down.ts).
 import { stepDownRequest } from '../../apply/index.ts';
 import { GrpcStatus, StatusError, hexFromBytes, type NamedInstallation } from '../../base/index.ts';
+import type { ClusterMember } from '../../apply/index.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
+
+interface SteppingMember extends Pick<Member, 'localId' | 'propose'> {
+  readonly membership: { list(): readonly Pick<ClusterMember, 'id' | 'name' | 'peerUrls'>[] };
+  readonly state: { readonly stepDown: Pick<Member['state']['stepDown'], 'current'> };
+  readonly world: Pick<Member['world'], 'random'>;
+}
 
 /**
  * Stops a cluster whose successor already serves. That must not wait for any member.
  * @throws as a proposal does
  */
-export function stepDownAsSuperseded(member: Member, successor: NamedInstallation): Promise<void> {
+export function stepDownAsSuperseded(
+  member: SteppingMember,
+  successor: NamedInstallation,
+): Promise<void> {
   return propose(member, successor, true);
 }
 
 /** @throws StatusError FailedPrecondition, and as a proposal does */
 export async function stepDownFor(
-  member: Member,
+  member: SteppingMember,
   calls: Pick<PeerCalls, 'version'>,
   successor: NamedInstallation,
 ): Promise<void> {
@@ -31,7 +41,7 @@ export async function stepDownFor(
 }
 
 async function propose(
-  member: Member,
+  member: SteppingMember,
   to: NamedInstallation,
   isSuperseded: boolean,
 ): Promise<void> {

@@ -3,7 +3,6 @@ import { EtcdError, SILENT_LOGGER } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import { AutoCompactor } from './auto-compactor.ts';
-import type { Member } from '../member/member.ts';
 
 const MINUTE_MS = 60_000;
 
@@ -29,7 +28,7 @@ function setUp(mode: 'periodic' | 'revision', retention: number) {
         return state.compacted;
       },
     },
-    state: { stepDown: {} },
+    state: { stepDown: { current: undefined } },
     get isLeader() {
       return state.isLeader;
     },
@@ -38,7 +37,7 @@ function setUp(mode: 'periodic' | 'revision', retention: number) {
       return state.error === undefined ? {} : { error: state.error };
     },
   };
-  const compactor = new AutoCompactor(member as unknown as Member); // only these fields are used
+  const compactor = new AutoCompactor(member);
   compactor.start();
   return { clock, compactions, state, compactor };
 }

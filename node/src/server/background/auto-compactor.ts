@@ -4,11 +4,21 @@ import { EtcdError, type Timer } from '../../base/index.ts';
 import { CompactionRequest } from '../../wire/gen/rpc.ts';
 import type { Member } from '../member/member.ts';
 
+interface CompactingMember extends Pick<Member, 'isLeader' | 'logger'> {
+  readonly config: Pick<Member['config'], 'autoCompactionMode' | 'autoCompactionRetention'>;
+  readonly store: Pick<Member['store'], 'revision' | 'compactRevision'>;
+  readonly state: { readonly stepDown: Pick<Member['state']['stepDown'], 'current'> };
+  readonly world: Pick<Member['world'], 'clock'>;
+  propose(
+    request: Parameters<Member['propose']>[0],
+  ): Promise<{ readonly error?: Error | undefined }>;
+}
+
 const REVISION_TICK_MS = 5 * 60_000;
 const HOUR_MS = 3_600_000;
 
 export class AutoCompactor {
-  private readonly member: Member;
+  private readonly member: CompactingMember;
   private readonly isPeriodic: boolean;
   /** Milliseconds in periodic mode, otherwise revisions. */
   private readonly retention: number;
@@ -22,7 +32,7 @@ export class AutoCompactor {
   /** Undefined unless running. */
   private timer: Timer | undefined;
 
-  constructor(member: Member) {
+  constructor(member: CompactingMember) {
     this.member = member;
     this.isPeriodic = member.config.autoCompactionMode === 'periodic';
     this.retention = member.config.autoCompactionRetention;

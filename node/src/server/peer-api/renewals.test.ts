@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { EtcdError } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import type { ClusterMember } from '../../apply/index.ts';
-import type { PeerCalls } from './peer-calls.ts';
 import { RENEW_INDIVIDUALLY, LEASE_NOT_FOUND, MAX_RENEWALS } from './renewal-body.ts';
 import { Renewals } from './renewals.ts';
 
@@ -34,8 +33,7 @@ function setUp() {
       return 77;
     },
   };
-  // Only these methods are used.
-  const renewals = new Renewals(calls as unknown as PeerCalls, clock);
+  const renewals = new Renewals(calls, clock);
   const renew = (id: bigint, leader = LEADER) => {
     const outcome: { value: unknown } = { value: 'waiting' };
     renewals.renew(leader, id).then(

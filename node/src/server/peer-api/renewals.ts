@@ -6,6 +6,8 @@ import type { ClusterMember } from '../../apply/index.ts';
 import type { PeerCalls } from './peer-calls.ts';
 import { RENEW_INDIVIDUALLY, LEASE_NOT_FOUND, MAX_RENEWALS } from './renewal-body.ts';
 
+type RenewalCalls = Pick<PeerCalls, 'renewLease' | 'renewLeases'>;
+
 /** If a request takes longer than this, the next one is sent without waiting for it. */
 const SLOW_MS = 100;
 const MAX_IN_FLIGHT = 4;
@@ -31,11 +33,11 @@ interface LeaderQueue {
 }
 
 export class Renewals {
-  private readonly calls: PeerCalls;
+  private readonly calls: RenewalCalls;
   private readonly clock: Clock;
   private readonly queues = new Map<MemberId, LeaderQueue>();
 
-  constructor(calls: PeerCalls, clock: Clock) {
+  constructor(calls: RenewalCalls, clock: Clock) {
     this.calls = calls;
     this.clock = clock;
   }
