@@ -24,6 +24,7 @@ import { openWatched } from './backup/watched-destination.ts';
 import { runSave, runSchedule } from './backup/write.ts';
 import type { Command, Program } from '../terminal/commands.ts';
 import { boolFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
+import { FORCE_BACKUP, RANGES, VERIFY_ALL } from '../terminal/job-flags.ts';
 import { WRITE_OUT } from '../terminal/output.ts';
 import { note } from '../terminal/progress.ts';
 import {
@@ -46,7 +47,7 @@ const RUN_FLAGS = [
   COMPRESSION,
   ...RETENTION_FLAGS,
   boolFlag('skip-verify', 'Do not verify the backup by restoring it into a temporary member.'),
-  boolFlag('force', 'Copy the database even if the last copies failed a short time ago.'),
+  FORCE_BACKUP,
   textFlag(
     'status-file',
     DEFAULT_SETTINGS.statusFile,
@@ -104,7 +105,7 @@ const COMMANDS: readonly Command[] = [
     summary: 'List backups, recoverable time ranges, and the encryption keys that they need',
     examples: ['binnacle backup list /var/backups/binnacle'],
     flags: [
-      boolFlag('ranges', 'List only the recoverable ranges and gaps of the archive.'),
+      RANGES,
       textFlag(
         'since',
         '',
@@ -173,10 +174,7 @@ const COMMANDS: readonly Command[] = [
     examples: ['binnacle backup verify /var/backups/binnacle --all'],
     flags: [
       textFlag('name', '', 'Name of the backup to verify. Defaults to the newest backup.'),
-      boolFlag(
-        'all',
-        'Verify all backups that have not been verified yet, and replay the whole archive.',
-      ),
+      VERIFY_ALL,
       SOURCE_CLUSTER,
       KEY_FILE,
     ],

@@ -15,6 +15,13 @@ import {
 } from './backup/flags.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
+import {
+  RESTORE_REVISION,
+  RESTORE_TIME,
+  RESTORE_UNVERIFIED,
+  SAFEGUARD_FLAGS,
+  UNDO,
+} from '../terminal/job-flags.ts';
 import { restoreDefaults } from './kubeadm/defaults.ts';
 import { withSource } from './restore/source.ts';
 import { POLICY_FLAGS, checkUndo, modeOf, targetOf } from './restore/target.ts';
@@ -43,26 +50,12 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
     'Restore the latest archived point or, without an archive, the newest intact backup. This is the default.',
   ),
   textFlag('name', '', 'Restore the backup with this name, without replaying the archive.'),
-  textFlag(
-    'time',
-    '',
-    'Restore the state at this time, such as 2026-11-21T07:00:00Z, or this long ago, such as 10m. Without an archive, use the newest intact backup at or before it.',
-  ),
-  intFlag(
-    'revision',
-    '',
-    'Restore the state at this revision. Without an archive, use the newest intact backup at or below it.',
-  ),
-  boolFlag(
-    'undo',
-    'Undo the last restore that took a safety backup. With --name, undo the restore of selected keys that took that one.',
-  ),
+  RESTORE_TIME,
+  RESTORE_REVISION,
+  UNDO,
   TIMELINE,
   SOURCE_CLUSTER,
-  boolFlag(
-    'allow-unverified',
-    'Use an unverified backup without verifying it first, and accept a replay whose revisions differ from the archived ones.',
-  ),
+  RESTORE_UNVERIFIED,
   ...SELECTION_FLAGS,
   ...POLICY_FLAGS,
   COMPRESSION,
@@ -76,19 +69,7 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
   YES,
   boolFlag('plan', 'Print the plan without changing anything.'),
   boolFlag('if-empty', 'On Kubernetes, restore in place only if the cluster has no data.'),
-  boolFlag('no-safety-backup', 'Do not back up the current state before restoring.'),
-  boolFlag(
-    'restore-auth',
-    'Also restore the users, passwords and roles of that point, including those revoked since. By default, the current ones are kept.',
-  ),
-  boolFlag(
-    'disable-auth',
-    'Disable authentication if it was disabled at the restored point. By default, it stays enabled.',
-  ),
-  boolFlag(
-    'allow-absent',
-    'Restore even if some members are unreachable. On Kubernetes, they rejoin when they return.',
-  ),
+  ...SAFEGUARD_FLAGS,
   textFlag('peer-cacert', '', 'Path to the CA bundle for the peer ports. Defaults to --cacert.'),
   textFlag(
     'peer-cert',

@@ -2,8 +2,9 @@
 // `binnacle backup`.
 import { backupSelector } from '../terminal/arguments.ts';
 import { UsageError } from '../terminal/errors.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
-import { SELECTION_FLAGS } from '../terminal/point-flags.ts';
+import { boolFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
+import { PERIOD_FLAGS, RANGES, VERIFY_ALL } from '../terminal/job-flags.ts';
+import { SELECTION_FLAGS, TIMELINE } from '../terminal/point-flags.ts';
 import { WRITE_OUT } from '../terminal/output.ts';
 import type { Command } from '../terminal/program.ts';
 import type { Task } from './task.ts';
@@ -19,23 +20,15 @@ export const SECONDARY = boolFlag(
   'Use backup.secondary instead of backup.destination.',
 );
 
-export const TIMELINE = textFlag('timeline', '', 'Timeline to use when several match.');
-
 const CHANGES_FLAGS: readonly FlagSpec[] = [
   ...SELECTION_FLAGS,
-  textFlag('since', '', 'Start of the range: RFC 3339 with a zone, or a duration ago such as 30m.'),
-  textFlag('until', '', 'End of the range. Defaults to the end of the archive.'),
+  ...PERIOD_FLAGS,
   TIMELINE,
   WRITE_OUT,
 ];
 
-const LIST_FLAGS: readonly FlagSpec[] = [
-  boolFlag('ranges', 'List only the recoverable time ranges and their gaps.'),
-  SECONDARY,
-  WRITE_OUT,
-];
+const LIST_FLAGS: readonly FlagSpec[] = [RANGES, SECONDARY, WRITE_OUT];
 
-/** @param program how the examples start */
 export const BACKUP_COMMANDS: readonly BackupCommand[] = [
   {
     name: 'backup list',
@@ -57,10 +50,7 @@ export const BACKUP_COMMANDS: readonly BackupCommand[] = [
     summary: 'Verify a backup by restoring it into a temporary member',
     description: 'Without NAME, it verifies the newest backup and replays the archive.',
     examples: ['kubectl binnacle backup verify'],
-    flags: [
-      boolFlag('all', 'Verify all unverified backups, and replay the whole archive.'),
-      SECONDARY,
-    ],
+    flags: [VERIFY_ALL, SECONDARY],
     taskOf: verifyTask,
   },
   {

@@ -2,8 +2,18 @@
 import { backupSelector } from '../terminal/arguments.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
-import { SELECTION_FLAGS } from '../terminal/point-flags.ts';
-import { SECONDARY, TIMELINE, givenFlags } from './backup-commands.ts';
+import {
+  EXPIRED_LEASES,
+  FORCE_RESTORE,
+  ON_CONFLICT,
+  RESTORE_REVISION,
+  RESTORE_TIME,
+  RESTORE_UNVERIFIED,
+  SAFEGUARD_FLAGS,
+  UNDO,
+} from '../terminal/job-flags.ts';
+import { SELECTION_FLAGS, SOURCE_CLUSTER, TIMELINE } from '../terminal/point-flags.ts';
+import { SECONDARY, givenFlags } from './backup-commands.ts';
 import { rejectUrlCredentials } from './job-secret.ts';
 
 /** Flags of commands that make changes. */
@@ -16,41 +26,16 @@ export const SELECTORS = ['backup', 'name', 'time', 'revision'] as const;
 
 /** Forwarded to `binnacle restore`. */
 const RESTORE_OPTIONS: readonly FlagSpec[] = [
-  boolFlag(
-    'allow-absent',
-    'Restore without the members that are down; they rejoin when they return.',
-  ),
-  boolFlag('no-safety-backup', 'Do not back up the current state before a restore.'),
-  boolFlag(
-    'restore-auth',
-    'Also restore the users, passwords and roles of that point, including those revoked since. By default, the current ones are kept.',
-  ),
-  boolFlag(
-    'disable-auth',
-    'Disable authentication if it was disabled at the restored point. By default, it stays enabled.',
-  ),
-  boolFlag('allow-unverified', 'Use an unverified backup without verifying it first.'),
+  ...SAFEGUARD_FLAGS,
+  RESTORE_UNVERIFIED,
   SECONDARY,
   textFlag('from', '', 'Restore from this directory or bucket URL instead of backup.destination.'),
-  textFlag(
-    'source-cluster',
-    '',
-    'NAMESPACE/NAME of the cluster whose backups to restore. Defaults to this cluster.',
-  ),
+  SOURCE_CLUSTER,
   ...SELECTION_FLAGS,
-  textFlag(
-    'on-conflict',
-    '',
-    'For keys that changed after the restore point: keep, overwrite or exact.',
-  ),
-  textFlag('expired-leases', '', 'For keys whose lease has expired: regrant, skip or detach.'),
-  boolFlag(
-    'force',
-    'Restore Kubernetes objects even if their namespace is being deleted, or another Service has their cluster IP or node port.',
-  ),
+  ON_CONFLICT,
+  EXPIRED_LEASES,
+  FORCE_RESTORE,
 ];
-
-const UNDO = boolFlag('undo', 'Undo the last restore that took a safety backup.');
 
 export const LEAF_ONLY = boolFlag('leaf-only', 'Rotate the leaf certificates and keep the CA.');
 
@@ -59,16 +44,8 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
   textFlag('backup', '', 'Name of the backup to restore. Defaults to the newest verified backup.'),
   // The restore job's messages advise this spelling.
   textFlag('name', '', 'The same as --backup.'),
-  textFlag(
-    'time',
-    '',
-    'Restore the state at this time (RFC 3339 with a zone) or this long ago, such as 10m; without an archive, the last backup before it.',
-  ),
-  textFlag(
-    'revision',
-    '',
-    'Restore the state at this revision; without an archive, the last backup before it.',
-  ),
+  RESTORE_TIME,
+  RESTORE_REVISION,
   UNDO,
   TIMELINE,
   ...RESTORE_OPTIONS,

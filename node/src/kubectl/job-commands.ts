@@ -6,7 +6,8 @@ import { KEY_FILE } from '../terminal/point-flags.ts';
 import { importFile } from './open-commands.ts';
 import { exactly } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
+import { textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
+import { FORCE_BACKUP } from '../terminal/job-flags.ts';
 import { LEAF_ONLY, RESTORE_FLAGS, restoreArguments } from './change-flags.ts';
 import { BACKUP_COMMANDS, SECONDARY, givenFlags } from './backup-commands.ts';
 import { makeBackupOf, restoreOf, runTask, type Target } from './cluster-operations.ts';
@@ -16,11 +17,7 @@ import type { Screen } from './screen.ts';
 import type { Command } from '../terminal/program.ts';
 import type { Task } from './task.ts';
 
-const FORCE = boolFlag(
-  'force',
-  'Copy the database even if the last copies failed a short time ago.',
-);
-const RUN_FLAGS = [FORCE, SECONDARY];
+const RUN_FLAGS = [FORCE_BACKUP, SECONDARY];
 const SOURCE_NAME = textFlag('source-name', 'imported', 'Name of the source in `backup list`.');
 const SOURCE_FLAGS: readonly FlagSpec[] = [
   textFlag('cacert', '', "Path in the backup pod to the source's CA certificate."),

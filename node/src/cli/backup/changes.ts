@@ -15,7 +15,8 @@ import {
 import { listChanges, type Change } from '../../recovery/index.ts';
 import { base64FromBytes, textFromUtf8 } from '../../base/index.ts';
 import { UsageError } from '../../terminal/errors.ts';
-import { textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
+import type { FlagSpec, Flags } from '../../terminal/flags.ts';
+import { PERIOD_FLAGS } from '../../terminal/job-flags.ts';
 import { formatOf, printRows, type Format } from '../../terminal/output.ts';
 import { jsonText } from '../../wire/json/go-json.ts';
 import { note } from '../../terminal/progress.ts';
@@ -31,12 +32,7 @@ import { KEY_FILE, SELECTION_FLAGS, SOURCE_CLUSTER, TIMELINE } from '../../termi
 
 export const CHANGES_FLAGS: readonly FlagSpec[] = [
   ...SELECTION_FLAGS,
-  textFlag(
-    'since',
-    '',
-    'Start at this time, such as 2026-11-21T07:00:00Z, or this long ago, such as 2h. Defaults to the start of the archive.',
-  ),
-  textFlag('until', '', 'End at this time. Defaults to the end of the archive.'),
+  ...PERIOD_FLAGS,
   TIMELINE,
   SOURCE_CLUSTER,
   KEY_FILE,

@@ -15,32 +15,16 @@ import { selectionOf } from '../backup/archive-flags.ts';
 import { accessOf, tlsPaths } from '../backup/cluster.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import { UsageError } from '../../terminal/errors.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
+import type { FlagSpec, Flags } from '../../terminal/flags.ts';
+import { EXPIRED_LEASES, FORCE_RESTORE, ON_CONFLICT } from '../../terminal/job-flags.ts';
 import { loginOf } from '../../terminal/login.ts';
 
 type Target = RestoreRequest['target'];
 
 export const POLICY_FLAGS: readonly FlagSpec[] = [
-  {
-    ...textFlag(
-      'on-conflict',
-      '',
-      'What to do with selected keys that were modified or created since the restore point: keep leaves them, overwrite reverts modified keys, and exact also deletes created keys.',
-    ),
-    choices: CONFLICT_POLICIES,
-  },
-  {
-    ...textFlag(
-      'expired-leases',
-      '',
-      'What to do with selected keys whose lease no longer exists: regrant grants it again with its original ID and TTL, skip leaves the keys out, and detach restores them without a lease. Required if there are such keys, other than Kubernetes Events.',
-    ),
-    choices: LEASE_POLICIES,
-  },
-  boolFlag(
-    'force',
-    'Restore Kubernetes objects even if their namespace is being deleted, or another Service has their cluster IP or node port.',
-  ),
+  { ...ON_CONFLICT, choices: CONFLICT_POLICIES },
+  { ...EXPIRED_LEASES, choices: LEASE_POLICIES },
+  FORCE_RESTORE,
 ];
 
 /** @throws UsageError */
