@@ -8,9 +8,9 @@ import {
   clusterSchema,
   warningsOf,
   VERSION,
+  type KitFile,
 } from '../../node/src/cluster-config/index.ts';
 import { problemsOf } from '../../node/src/cluster-config/problems.ts';
-import type { KitFile } from '../../node/src/kubernetes/index.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import { imageOf } from '../objects/names.ts';
 import { chartDefaults, generatedFiles } from './generated.ts';

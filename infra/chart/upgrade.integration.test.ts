@@ -154,7 +154,13 @@ describe.concurrent('volume expansion', () => {
     expect(immutable(statefulSetIn(objects))).toEqual(
       immutable(installed['spec'] as StatefulSetSpec),
     );
-    expect(summaryOf(objects).kit.storage).toEqual({ class: 'fast', size: '20Gi' });
+    expect(summaryOf(objects).kit.storage).toEqual({
+      class: 'fast',
+      size: '20Gi',
+      generation: 1,
+      labels: {},
+      annotations: {},
+    });
   });
 
   it('keeps the class, too, when the values or the defaults name another', async (test) => {

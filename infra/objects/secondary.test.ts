@@ -84,7 +84,7 @@ describe('backup.secondary', () => {
     });
     expect(JSON.stringify(secondaryCronJob(setup))).toContain('"secretName":"near-key"');
     const plain = kitFileOf(setupOf({ destination, compression: 'none' }));
-    expect(plain.secondaryBackup).not.toHaveProperty('compression');
+    expect(plain.secondaryBackup?.compression).toBe('none');
   });
 
   it('opens the port of its endpoint', () => {

@@ -51,16 +51,18 @@ const MODULES: Record<string, readonly string[]> = {
   ],
   pod: [...SERVER, 'server', 'kubernetes'],
   client: ['base', 'wire', 'platform'],
-  'cluster-access': ['base', 'platform', 'server-flags', 'client', 'kubernetes'],
+  'cluster-access': ['base', 'platform', 'server-flags', 'client', 'kubernetes', 'cluster-config'],
   testing: ['base', 'api', 'rpc', 'platform', 'server', 'client'],
   backup: [
     ...DATA,
     ...['server-flags', 'pki', 'platform', 'client', 'cluster-access', 'kubernetes', 'kubeadm'],
+    'cluster-config',
     'server',
   ],
   recovery: [
     ...DATA,
     ...['peer', 'platform', 'client', 'cluster-access', 'kubernetes', 'server', 'pod', 'backup'],
+    'cluster-config',
     'server-flags',
   ],
   reconcile: [

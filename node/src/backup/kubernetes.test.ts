@@ -3,7 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { KubernetesApi, type KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
+import { defaultKitFile } from '../cluster-config/kit-file.ts';
+import { KubernetesApi } from '../kubernetes/index.ts';
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { kitCluster } from '../cluster-access/kit-cluster.ts';
 import { kitDestination } from './destinations/urls.ts';
@@ -11,22 +13,8 @@ import { kubernetesStatus, statusAfter } from './status.ts';
 import { VERIFIED, manifestAt } from './testing/manifests.ts';
 
 const KIT: KitFile = {
-  name: 'shop',
-  namespace: 'prod',
-  clusterDomain: 'cluster.local',
+  ...defaultKitFile('shop', 'prod'),
   members: 2,
-  tls: {
-    mode: 'mutual',
-    issuer: 'self',
-    caGeneration: 1,
-    caLifetimeDays: 1,
-    certificateLifetimeDays: 1,
-    extraSans: [],
-    serverSecret: 's',
-    peerSecret: 'p',
-    clientSecret: 'c',
-  },
-  storage: { size: '1Gi' },
   backup: {
     destination: {
       kind: 's3',
@@ -40,6 +28,7 @@ const KIT: KitFile = {
     },
     retention: { count: 1, days: 2 },
     encryptionKeyFile: '',
+    compression: 'none' as const,
     verify: true,
   },
 };

@@ -3,6 +3,7 @@
 // `binnacle doctor` reads it.
 import { readFile } from 'node:fs/promises';
 import { messageOf } from '../base/index.ts';
+import type { SelectedKit } from '../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   EventRecorder,
@@ -11,7 +12,6 @@ import {
   STATEFUL_SETS,
   isKubernetesError,
   runTimeMetadata,
-  type SelectedKit,
 } from '../kubernetes/index.ts';
 import { writeAtomically } from '../platform/atomic-file.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';

@@ -6,16 +6,13 @@ import { sourceEnvironment } from '../backup/destinations/credential-variables.t
 import { earlierDataAt } from '../backup/earlier-data.ts';
 import { kitDestination, kubernetesStatus } from '../backup/index.ts';
 import { messageOf } from '../base/index.ts';
+import type { KitBackup, KitBootstrap, KitFile, SelectedKit } from '../cluster-config/index.ts';
 import {
   KubernetesApi,
   RecordStore,
   awaitsRestore,
   scaleBootstrap,
   type BackupHold,
-  type KitBackup,
-  type KitBootstrap,
-  type KitFile,
-  type SelectedKit,
 } from '../kubernetes/index.ts';
 import { selectedKit } from './backup/cluster.ts';
 import { SECONDARY } from './backup/flags.ts';

@@ -1,5 +1,5 @@
 // Converts the configuration of a backup destination to the form that the jobs read.
-import type { KitBackup } from '../kubernetes/index.ts';
+import type { KitBackup } from './kit-types.ts';
 import type { ClusterConfig } from './shape.ts';
 
 export type DestinationConfig =

@@ -9,6 +9,7 @@ import { clusterShape, type ClusterConfig } from './shape.ts';
 
 export { auditFlags } from './audit.ts';
 export { warningsOf } from './checks.ts';
+export type * from './kit-types.ts';
 export { PORT_STEP } from './local.ts';
 export { quantityValue, quotaBytes } from './quantity.ts';
 export { hasStandby } from './standby-source.ts';

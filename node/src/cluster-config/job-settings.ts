@@ -19,15 +19,36 @@ const settings = z.object({
   commonAnnotations,
 });
 
-/** Jobs do not read these keys of `settings`, so a change must not restart them. */
-const INSTALLER_ONLY = [
-  /^storage\.(templateSize|templateClass|ephemeral|quota|autoDefragment|dataCheck)$/,
-  /^tls\.(renewal|certManager\.(issuerGroup|keyAlgorithm))$/,
-  /^backup\.(schedule|continuous|archive|resources|startEmpty|maxAgeHours|secondary\.schedule)$/,
+/** Jobs do not read these keys of a section, so a change must not restart them. */
+const INSTALLER_ONLY = {
+  // `installer` has the class as it was resolved.
+  storage: [
+    'class',
+    'templateSize',
+    'templateClass',
+    'ephemeral',
+    'quota',
+    'autoDefragment',
+    'dataCheck',
+  ],
+  tls: ['renewal'],
+  backup: ['schedule', 'continuous', 'archive', 'resources', 'startEmpty', 'maxAgeHours'],
+} as const;
+
+/** Nor do they read these nested keys. */
+const INSTALLER_ONLY_PATHS = [
+  /^tls\.certManager\.(issuerGroup|keyAlgorithm)$/,
+  /^backup\.secondary\.schedule$/,
   /\.(credentialsSecret|podLabels)$/,
   // `installer` has these as they were resolved.
-  /^(storage\.class|backup\.destination\.volume\.(size|class))$/,
+  /^backup\.destination\.volume\.(size|class)$/,
 ];
+
+const isInstallerOnly = (path: string): boolean =>
+  INSTALLER_ONLY_PATHS.some((one) => one.test(path)) ||
+  Object.entries(INSTALLER_ONLY).some(([section, keys]) =>
+    keys.some((key) => path === `${section}.${key}`),
+  );
 
 const name = text('a name').min(1, { error: 'must be a name' });
 
@@ -53,6 +74,11 @@ export const jobSettings = z.object(
 export type Installer = z.output<typeof installer>;
 export type JobSettings = z.output<typeof jobSettings>;
 
+/** The keys of a section that jobs read. */
+export type JobSection<Name extends keyof typeof INSTALLER_ONLY> = Readonly<
+  Omit<JobSettings[Name], (typeof INSTALLER_ONLY)[Name][number]>
+>;
+
 /** A section has `keys`, and a map or list of sections has `each`. */
 interface KeyTree {
   readonly keys?: Readonly<Record<string, KeyTree>>;
@@ -66,7 +92,7 @@ function treeOf(schema: z.core.$ZodType, path: readonly string[]): KeyTree {
     return { ...treeOf(schema.unwrap(), path), default: schema.def.defaultValue };
   if (schema instanceof z.ZodObject) {
     const keys = Object.entries<z.core.$ZodType>(schema.shape)
-      .filter(([key]) => !INSTALLER_ONLY.some((one) => one.test([...path, key].join('.'))))
+      .filter(([key]) => !isInstallerOnly([...path, key].join('.')))
       .map(([key, inner]) => [key, treeOf(inner, [...path, key])] as const);
     return { keys: Object.fromEntries(keys) };
   }

@@ -1,13 +1,13 @@
 // Derives what jobs need from the settings in kit.json: names, paths and inherited values. A setting
 // that is not named here passes through unchanged.
-import type { KitBackup, KitBootstrap, KitFile, KitTls } from '../kubernetes/index.ts';
+import type { KitBackup, KitBootstrap, KitFile, KitTls } from './kit-types.ts';
 import { withoutEmpty } from '../kubernetes/without-empty.ts';
 import { hasClients, kitClientsOf } from './clients.ts';
 import { destinationOf } from './destination.ts';
 import { withJobKeys, type JobSettings } from './job-settings.ts';
 import { providedSecrets, withoutUsualKeys } from './provided-secrets.ts';
 import { hasSecondary, secondaryOf } from './secondary.ts';
-import type { ClusterConfig } from './shape.ts';
+import { clusterShape, type ClusterConfig } from './shape.ts';
 
 export const BACKUP_VOLUME_PATH = '/backup';
 export const BACKUP_KEY_DIR = '/etc/binnacle/backup-key';
@@ -32,10 +32,10 @@ export function kitFileOf(parsed: JobSettings): KitFile {
     namespace,
     clusterDomain: tls.clusterDomain,
     members,
-    ...(stopped && { stopped }),
+    stopped,
     ...withoutEmpty({ common: withoutEmpty(common) }),
     tls: tlsOf(name, tls),
-    storage: storageOf(settings),
+    storage: { ...settings.storage, class: installer.storageClass },
     backup: backup.enabled ? backupOf(settings) : null,
     ...(hasSecondary(backup) && { secondaryBackup: secondaryBackupOf(settings) }),
     ...(hasBootstrap(settings) && { bootstrap: bootstrapOf(settings) }),
@@ -43,10 +43,10 @@ export function kitFileOf(parsed: JobSettings): KitFile {
   };
 }
 
-function storageOf({ storage, installer }: JobSettings): KitFile['storage'] {
-  const { generation, labels, annotations, ...others } = storage;
-  const optional = withoutEmpty({ class: installer.storageClass, labels, annotations });
-  return { ...others, ...(generation > 1 && { generation }), ...optional };
+/** The configuration of a cluster that sets no other key. */
+export function defaultKitFile(name: string, namespace: string): KitFile {
+  const installer = { name, namespace, storageClass: '' };
+  return kitFileOf({ ...clusterShape.parse({}), installer });
 }
 
 /** Without TLS, their names are optional. */
@@ -79,25 +79,23 @@ const clusterOf = ({ installer }: JobSettings) => `${installer.namespace}/${inst
 
 function backupOf(settings: JobSettings): KitBackup {
   const { backup, installer } = settings;
-  const { enabled: _, secondary: __, destination, encryption, compression, ...others } = backup;
+  const { enabled: _, secondary: __, destination, encryption, ...others } = backup;
   return {
     ...others,
     destination: destinationOf(destination, clusterOf(settings), BACKUP_VOLUME_PATH),
     encryptionKeyFile: keyFileOf(encryption, BACKUP_KEY_DIR),
-    ...(compression !== 'none' && { compression }),
     ...(hasOwnBackupClaim(backup) && { pruneWhenFull: true }),
     ...(installer.backupClaim && { claim: installer.backupClaim }),
   };
 }
 
 function secondaryBackupOf(settings: JobSettings): NonNullable<KitFile['secondaryBackup']> {
-  const { destination, encryption, compression, ...others } = secondaryOf(settings.backup);
+  const { destination, encryption, ...others } = secondaryOf(settings.backup);
   const { allowShorterRetention, allowUnencrypted, retiredKeys } = settings.backup;
   return {
     ...others,
     destination: destinationOf(destination, clusterOf(settings), SECONDARY_VOLUME_PATH),
     encryptionKeyFile: keyFileOf(encryption, SECONDARY_KEY_DIR),
-    ...(compression !== 'none' && { compression }),
     verify: settings.backup.verify,
     ...(allowShorterRetention && { allowShorterRetention }),
     ...(allowUnencrypted && { allowUnencrypted }),

@@ -1,6 +1,6 @@
 // Reads kit.json, which installers write to the <name>-config ConfigMap.
 import { messageOf } from '../base/index.ts';
-import type { KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from './kit-types.ts';
 import { readTextFile } from '../platform/user-files.ts';
 import { jobSettings, withJobKeys } from './job-settings.ts';
 import { kitFileOf } from './kit-file.ts';

@@ -1,5 +1,4 @@
 // The user's own TLS Secrets, as tls.provided names them.
-import type { KitTls } from '../kubernetes/index.ts';
 import { USUAL_TLS_KEYS as USUAL, type TlsKeys } from '../kubernetes/tls-keys.ts';
 import type { ClusterConfig } from './shape.ts';
 
@@ -15,8 +14,13 @@ export const providedSecrets = ({ serverSecret, peerSecret, clientSecret }: Prov
 const isUsual = ({ certificate, key, ca }: TlsKeys): boolean =>
   certificate === USUAL.certificate && key === USUAL.key && ca === USUAL.ca;
 
+type Keys = 'serverKeys' | 'peerKeys' | 'clientKeys';
+
+/** The names of a Secret's entries are absent if they are the usual ones. */
+export type ProvidedSecrets = Readonly<Omit<Provided, Keys> & Partial<Pick<Provided, Keys>>>;
+
 /** Jobs restart when kit.json changes, so it has only the names that differ from the defaults. */
-export function withoutUsualKeys(provided: Provided): NonNullable<KitTls['provided']> {
+export function withoutUsualKeys(provided: Provided): ProvidedSecrets {
   const { serverKeys, peerKeys, clientKeys, ...secrets } = provided;
   return {
     ...secrets,

@@ -14,7 +14,6 @@ export * from './failure-domains.ts';
 export * from './leader-zones.ts';
 export * from './kit-clients.ts';
 export * from './kit-destination.ts';
-export type * from './kit-file.ts';
 export * from './permanent-problems.ts';
 export * from './placement-labels.ts';
 export * from './pod-problems.ts';

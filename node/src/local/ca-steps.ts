@@ -2,8 +2,9 @@
 // which CAs are trusted and which one signs. Its own leaf certificates are not used, because each
 // local member has a certificate in its own name.
 import { present } from '../base/index.ts';
-import type { ClusterConfig } from '../cluster-config/index.ts';
-import type { KitFile, KubernetesObject } from '../kubernetes/index.ts';
+import type { ClusterConfig, KitFile } from '../cluster-config/index.ts';
+import { defaultKitFile } from '../cluster-config/kit-file.ts';
+import type { KubernetesObject } from '../kubernetes/index.ts';
 import { bundleOf, certificatesOf, type Pair } from '../pki/index.ts';
 import { act, base64 } from '../reconcile/act.ts';
 import { writeAuthority } from '../reconcile/authority-state.ts';
@@ -77,25 +78,23 @@ function apiOver(objects: Record<string, string>): Api {
   };
 }
 
-const kitFileOf = (
-  { name, members, tls, storage }: ClusterConfig,
-  caGeneration: number,
-): KitFile => ({
-  name,
-  namespace: 'local',
-  clusterDomain: 'local',
-  members,
-  storage: { size: storage.size },
-  backup: null,
-  tls: {
-    mode: 'mutual',
-    issuer: 'self',
-    caGeneration,
-    caLifetimeDays: tls.caLifetimeDays,
-    certificateLifetimeDays: tls.certificateLifetimeDays,
-    extraSans: [],
-    serverSecret: `${name}-server`,
-    peerSecret: `${name}-peer`,
-    clientSecret: `${name}-client`,
-  },
-});
+function kitFileOf({ name, members, tls }: ClusterConfig, caGeneration: number): KitFile {
+  const kit = defaultKitFile(name, 'local');
+  return {
+    ...kit,
+    clusterDomain: 'local',
+    members,
+    tls: {
+      ...kit.tls,
+      caGeneration,
+      caLifetimeDays: tls.caLifetimeDays,
+      certificateLifetimeDays: tls.certificateLifetimeDays,
+      // The supervisor waits for the clients between the steps.
+      oldCaIdleMinutes: 0,
+      rotateInBackground: false,
+      serverSecret: `${name}-server`,
+      peerSecret: `${name}-peer`,
+      clientSecret: `${name}-client`,
+    },
+  };
+}

@@ -1,12 +1,12 @@
 // Executes one planned action by writing one object, or the policy and its copy. An object that
 // changed after it was read is not overwritten; the reconciler plans again instead.
+import type { KitFile } from '../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   SECRETS,
   placeholderRecord,
   recordData,
   runTimeMetadata,
-  type KitFile,
   type KubernetesObject,
   type ObjectMeta,
   type Secret,
@@ -89,7 +89,7 @@ export async function act(context: ActionContext, action: Action): Promise<void>
       // A rollback lowers tls.caGeneration. Keep the highest value, so that raising the setting to
       // that value again does not rotate twice.
       const generation = Math.max(
-        context.kit.tls.certificateGeneration ?? 1,
+        context.kit.tls.certificateGeneration,
         context.snapshot.observed.leaves[action.role]?.generation ?? 1,
       );
       const pair = await pairOf(context, action.role, action.leaf);

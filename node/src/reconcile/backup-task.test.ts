@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import type { KitFile } from '../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   CRON_JOBS,
   JOBS,
   placeholderRecord,
   recordData,
-  type KitFile,
 } from '../kubernetes/index.ts';
 import { backupTask } from './backup-task.ts';
 import type { TaskDeps } from './task.ts';

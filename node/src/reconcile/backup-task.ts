@@ -1,7 +1,8 @@
 // The task for backups. It maintains their volume, and reports what the backup jobs have recorded.
 import { ageText } from '../base/index.ts';
 import { isDrill } from '../base/index.ts';
-import { CONFIG_MAPS, CRON_JOBS, isStandby, type KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
+import { CONFIG_MAPS, CRON_JOBS, isStandby } from '../kubernetes/index.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
 import { BACKUP_DUE_HOURS, storedBackupStatus } from '../wire/backup-status.ts';

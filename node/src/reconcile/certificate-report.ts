@@ -1,6 +1,6 @@
 // What the Certificates condition says when no step is left.
 import type { X509Certificate } from 'node:crypto';
-import type { KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
 import { endMs, expiresSoon, firstToExpire } from '../platform/x509/path.ts';
 import { caName } from './certificates.ts';
 import { neededFor } from './checks.ts';

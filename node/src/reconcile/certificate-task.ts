@@ -1,5 +1,5 @@
 // The task for certificates and the TLS policy: observe, plan, check the gate, and act.
-import type { KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
 import { act } from './act.ts';
 import { closeUntilFirstPass } from './clients/first-start.ts';
 import { probeIntervalMs, validityOf, withRemarks } from './certificate-report.ts';

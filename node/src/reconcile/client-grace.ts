@@ -1,5 +1,5 @@
 // Times the grace period. The reconciler cannot see when kubelets deliver a Secret to clients.
-import type { KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
 import { ROLES } from './names.ts';
 import type { Observed } from './step.ts';
 import type { TaskOptions } from './task.ts';

@@ -1,7 +1,8 @@
 // Conditions that every member must meet before the next step, checked against each pod's
 // /probe/tls.
 import { z } from 'zod';
-import { SPARE_ORDINAL, type KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
+import { SPARE_ORDINAL } from '../kubernetes/index.ts';
 import { samePolicy } from '../server-flags/tls-policy.ts';
 import type { ClientCertificates } from '../wire/client-certificates.ts';
 import { ordinalOf, podName } from './names.ts';

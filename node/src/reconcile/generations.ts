@@ -1,12 +1,12 @@
 // Remembers that a generation was lowered, so that the status can say why raising it again does
 // nothing.
+import type { KitFile } from '../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   usedGeneration,
   usedGenerationKey,
   usedGenerationText,
   type GenerationSetting,
-  type KitFile,
 } from '../kubernetes/index.ts';
 import { hasOwnCa } from './issuers/cert-manager.ts';
 import { ROLES, policyConfigMap } from './names.ts';
@@ -15,7 +15,7 @@ import type { Observed } from './step.ts';
 
 interface Generation {
   readonly setting: GenerationSetting;
-  readonly configured: number | undefined;
+  readonly configured: number;
   /** The highest number that was already used, and so starts nothing. */
   readonly used: number;
 }
@@ -28,7 +28,7 @@ export async function recordGenerations(
 ): Promise<string[]> {
   const map = await api.find(CONFIG_MAPS, { namespace: kit.namespace, name: policyConfigMap(kit) });
   const [changed, notices]: [Record<string, string>, string[]] = [{}, []];
-  for (const { setting, configured = 1, used } of generations) {
+  for (const { setting, configured, used } of generations) {
     const before = usedGeneration(map, setting);
     const wasReverted = configured < used || (before.wasReverted && before.used === used);
     if (wasReverted && configured <= used) notices.push(usedGenerationText(setting, used));

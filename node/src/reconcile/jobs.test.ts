@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { JOBS, type Job, type KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
+import { JOBS, type Job } from '../kubernetes/index.ts';
 import { MemoryApi } from './testing/memory-api.ts';
 import { endInstallerJobs } from './jobs.ts';
 

@@ -1,6 +1,7 @@
 // Jobs share the image, the placement and other settings with the members. If those are wrong, a
 // Job's pod never starts, so the Job neither fails nor records anything.
-import { JOBS, type Job, type KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
+import { JOBS, type Job } from '../kubernetes/index.ts';
 import type { TaskDeps } from './task.ts';
 
 /** Also lets a corrected deployment, whose Jobs can be created first, change the StatefulSet. */

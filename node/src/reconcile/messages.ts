@@ -1,5 +1,6 @@
 // Log lines and Events for the reconciler's actions.
-import type { EventReason, EventText, KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
+import type { EventReason, EventText } from '../kubernetes/index.ts';
 import { caName } from './certificates.ts';
 import { caCopySecret, secretNames } from './names.ts';
 import { policyText } from './policy.ts';

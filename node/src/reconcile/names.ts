@@ -1,11 +1,11 @@
 // Object names and certificate specifications of a release.
 import { peerCommonName } from '../base/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
 import {
   USUAL_TLS_KEYS,
   claimOfPod,
   peerNames,
   serverNames,
-  type KitFile,
   type TlsKeys,
 } from '../kubernetes/index.ts';
 import type { WantedLeaf } from '../pki/index.ts';

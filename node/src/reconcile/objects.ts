@@ -1,4 +1,5 @@
 // Reads the planner's inputs from the API, and keeps the objects for subsequent updates.
+import type { KitFile } from '../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   SECRETS,
@@ -9,7 +10,6 @@ import {
   parseRecord,
   usedGeneration,
   type ConfigMap,
-  type KitFile,
   type KubernetesApi,
   type KubernetesObject,
   type Secret,

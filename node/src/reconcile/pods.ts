@@ -1,5 +1,6 @@
 // Queries what each member has loaded, and prompts kubelets to refresh mounted Secrets.
 import { messageOf } from '../base/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
 import {
   PODS,
   PROBE_PORT,
@@ -7,7 +8,6 @@ import {
   STATEFUL_SETS,
   isKubernetesError,
   probeUrl,
-  type KitFile,
   type ObjectName,
   type Pod,
 } from '../kubernetes/index.ts';

@@ -1,6 +1,6 @@
 // The TLS policy that members reload at run time (the <name>-tls ConfigMap), and the transitions
 // between TLS modes.
-import type { KitTls } from '../kubernetes/index.ts';
+import type { KitTls } from '../cluster-config/index.ts';
 import {
   parseTlsPolicy,
   samePolicy,

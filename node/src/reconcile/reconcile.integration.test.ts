@@ -1,13 +1,13 @@
 // Runs the Job against a fake API server, and checks that it stays within its declared permissions.
 import { X509Certificate } from 'node:crypto';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import type { KitFile } from '../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   KubernetesApi,
   PERSISTENT_VOLUME_CLAIMS,
   RecordStore,
   SECRETS,
-  type KitFile,
   type Secret,
 } from '../kubernetes/index.ts';
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
@@ -152,6 +152,7 @@ it('holds a new installation for a restore before members can start', async () =
     destination: { kind: 'volume', path: '/backup' } as const,
     retention: { count: 1, days: 1 },
     encryptionKeyFile: '',
+    compression: 'none' as const,
     verify: true,
     waitForRestore: true,
   };

@@ -1,10 +1,10 @@
 // Connects the reconciler's tasks to the API server, the members and the clock.
 import { hostname } from 'node:os';
+import type { KitFile } from '../cluster-config/index.ts';
 import {
   EventRecorder,
   STATEFUL_SETS,
   type EventText,
-  type KitFile,
   type KubernetesApi,
 } from '../kubernetes/index.ts';
 import { realClock } from '../platform/index.ts';

@@ -1,6 +1,7 @@
 // Brings commonLabels and commonAnnotations to the objects that were created before they were set.
 // Objects that the reconciler may not update get them when their owner next writes them.
 import { isDeepStrictEqual } from 'node:util';
+import type { KitFile } from '../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   LEASES,
@@ -8,7 +9,6 @@ import {
   SECRETS,
   runTimeMetadata,
   statusConfigMap,
-  type KitFile,
   type KubernetesObject,
   type Resource,
 } from '../kubernetes/index.ts';

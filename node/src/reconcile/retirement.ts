@@ -25,14 +25,14 @@ const AUTOMATIC_IDLE_MINUTES = 25 * 60;
 
 export function idleMinutesOf({ kit: { tls }, observed }: PlanInput): number {
   const isAutomatic = tls.issuer === 'self' && observed.authority?.isAutomatic;
-  return Math.max(tls.oldCaIdleMinutes ?? 0, isAutomatic ? AUTOMATIC_IDLE_MINUTES : 0);
+  return Math.max(tls.oldCaIdleMinutes, isAutomatic ? AUTOMATIC_IDLE_MINUTES : 0);
 }
 
 function oldSigners(rotation: Rotation): Signer[] {
   const isFinal = ({ ca, role, stage }: Signer) => {
     // Members trust every active CA. With tls.pinIssuer, the root that only clients keep must
     // therefore not stay active.
-    const isPinned = rotation.kit.tls.pinIssuer === true && stage === 'active';
+    const isPinned = rotation.kit.tls.pinIssuer && stage === 'active';
     const sides = sidesOf(role).filter((side) => !isPinned || side !== 'client');
     return sides.some((side) => hasCa(finalCas(rotation, side), ca));
   };

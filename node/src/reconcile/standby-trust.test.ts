@@ -1,13 +1,13 @@
 // A primary and its standby, each with the built-in CA, and one trust bundle that lists both CAs.
 // The steps are those of docs/tasks/standby-clients.md.
 import { beforeEach, expect, test } from 'vitest';
+import type { KitFile } from '../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   RBAC_ROLES,
   SECRETS,
   clientRoleName,
   writeClientState,
-  type KitFile,
 } from '../kubernetes/index.ts';
 import { CertificateTask } from './certificate-task.ts';
 import { readableCertificates } from './certificates.ts';

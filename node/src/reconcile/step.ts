@@ -1,6 +1,6 @@
 // The planner's input and output types.
 import type { X509Certificate } from 'node:crypto';
-import type { KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
 import type { Pair } from '../pki/index.ts';
 import type { AuthorityState } from './authority-state.ts';
 import type { Leaves, StoredLeaf } from './certificates.ts';

@@ -1,12 +1,7 @@
 // A task brings one part of the cluster to its configuration, one step at a time. It never waits:
 // it reports what it is waiting for, and is called again.
-import type {
-  ConditionReason,
-  EventText,
-  KitFile,
-  KubernetesApi,
-  Notices,
-} from '../kubernetes/index.ts';
+import type { KitFile } from '../cluster-config/index.ts';
+import type { ConditionReason, EventText, KubernetesApi, Notices } from '../kubernetes/index.ts';
 import type { ClientApi } from './objects.ts';
 import type { QueryClientPort } from './client-names.ts';
 import type { QueryMember } from './pods.ts';

@@ -2,7 +2,7 @@
 import type { ArchiveCatalog, ArchiveSource, BackupSettings, Owner } from '../backup/index.ts';
 import type { Login } from '../client/index.ts';
 import type { ClusterAccess } from '../cluster-access/access.ts';
-import type { SelectedKit } from '../kubernetes/index.ts';
+import type { SelectedKit } from '../cluster-config/index.ts';
 import type { LostCluster } from './in-place/lost-cluster.ts';
 import type { RestorePlan } from './in-place/plan.ts';
 import type { InPlaceReport } from './in-place/stage-and-commit.ts';

@@ -17,6 +17,7 @@ const kitFileOf = (path: string) => ({
     destination: { kind: 'volume' as const, path },
     retention: { count: 28, days: 7 },
     encryptionKeyFile: '',
+    compression: 'none' as const,
     verify: true,
     pruneWhenFull: true,
   },

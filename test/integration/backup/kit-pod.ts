@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '../../../node/src/client/index.ts';
-import type { KitBackup } from '../../../node/src/kubernetes/index.ts';
+import type { KitBackup } from '../../../node/src/cluster-config/index.ts';
 import { FakeApi } from '../../../node/src/kubernetes/testing/fake-api.ts';
 import type { BackupStatus } from '../../../node/src/wire/backup-status.ts';
 import { startCluster } from '../../support/cluster.ts';
@@ -11,7 +11,12 @@ import { runBinnacle } from '../../support/run-binnacle.ts';
 import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
 
 const KIT = { ...testKit({ mode: 'plain' }, 1), namespace: 'shop' };
-const BACKUP = { retention: { count: 28, days: 7 }, encryptionKeyFile: '', verify: true };
+const BACKUP = {
+  retention: { count: 28, days: 7 },
+  encryptionKeyFile: '',
+  compression: 'none' as const,
+  verify: true,
+};
 
 export type Settings = Partial<KitBackup> & Pick<KitBackup, 'destination'>;
 

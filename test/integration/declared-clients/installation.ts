@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { DEFAULT_SETTINGS, openDestination, save } from '../../../node/src/backup/index.ts';
 import type { ClusterAccess } from '../../../node/src/cluster-access/access.ts';
 import { kitCluster } from '../../../node/src/cluster-access/kit-cluster.ts';
+import type { KitFile, KitTls } from '../../../node/src/cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   PODS,
@@ -15,8 +16,6 @@ import {
   STATEFUL_SETS,
   clientRoleName,
   type KitClient,
-  type KitFile,
-  type KitTls,
 } from '../../../node/src/kubernetes/index.ts';
 import { issueLeaf, readAuthority } from '../../../node/src/pki/index.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';

@@ -7,6 +7,7 @@ import {
   optionsFromEnvironment,
   type ClientOptions,
 } from '../../../node/src/client/index.ts';
+import type { KitTls } from '../../../node/src/cluster-config/index.ts';
 import {
   CERTIFICATES,
   CONFIG_MAPS,
@@ -16,7 +17,6 @@ import {
   SECRETS,
   clientRoleName,
   type KitClient,
-  type KitTls,
 } from '../../../node/src/kubernetes/index.ts';
 import { base64 } from '../../../node/src/reconcile/act.ts';
 import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';

@@ -4,6 +4,7 @@
 import { X509Certificate } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect } from 'vitest';
+import type { KitTls } from '../../../node/src/cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   RBAC_ROLES,
@@ -11,7 +12,6 @@ import {
   STATEFUL_SETS,
   clientRoleName,
   type KitClient,
-  type KitTls,
   type KubernetesObject,
   type Resource,
 } from '../../../node/src/kubernetes/index.ts';

@@ -19,6 +19,7 @@ const backupTo = (path: string) =>
     destination: { kind: 'volume', path },
     retention: { count: 28, days: 7 },
     encryptionKeyFile: '',
+    compression: 'none' as const,
     verify: false,
   }) as const;
 

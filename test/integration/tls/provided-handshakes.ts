@@ -8,7 +8,7 @@ import { SILENT_LOGGER, messageOf } from '../../../node/src/base/index.ts';
 import { podAccess } from '../../../node/src/cli/ctl/pod-access.ts';
 import { readMetrics } from '../../../node/src/client/member-pages.ts';
 import { kitCluster } from '../../../node/src/cluster-access/kit-cluster.ts';
-import type { KitFile } from '../../../node/src/kubernetes/index.ts';
+import type { KitFile } from '../../../node/src/cluster-config/index.ts';
 import { TestMember } from '../../../node/src/peer/testing/harness.ts';
 import { peerGet } from '../../../node/src/peer/testing/requests.ts';
 import { realClock } from '../../../node/src/platform/index.ts';

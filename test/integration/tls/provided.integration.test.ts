@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
+import type { KitFile } from '../../../node/src/cluster-config/index.ts';
 import {
   neededPeerNames,
   neededServerNames,
   podHost,
   podHosts,
-  type KitFile,
 } from '../../../node/src/kubernetes/index.ts';
 import {
   extension,

@@ -1,6 +1,7 @@
 // What each kind of application needs from a rotation, and from a company's PKI.
 import { describe, expect, test } from 'vitest';
-import { CONFIG_MAPS, SECRETS, type KitTls } from '../../../node/src/kubernetes/index.ts';
+import type { KitTls } from '../../../node/src/cluster-config/index.ts';
+import { CONFIG_MAPS, SECRETS } from '../../../node/src/kubernetes/index.ts';
 import { hasValidChain } from '../../../node/src/platform/x509/chain.ts';
 import { Applications, KINDS } from './applications.ts';
 import { ISSUER_SETTINGS } from '../../../node/src/reconcile/testing/issuers.ts';

@@ -2,12 +2,8 @@
 import { X509Certificate } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import type { Clock, Logger } from '../../../node/src/base/index.ts';
-import {
-  CONFIG_MAPS,
-  PODS,
-  STATEFUL_SETS,
-  type KitFile,
-} from '../../../node/src/kubernetes/index.ts';
+import type { KitFile } from '../../../node/src/cluster-config/index.ts';
+import { CONFIG_MAPS, PODS, STATEFUL_SETS } from '../../../node/src/kubernetes/index.ts';
 import { fingerprintOf } from '../../../node/src/pki/index.ts';
 import { hasValidChain } from '../../../node/src/platform/x509/chain.ts';
 import { TlsConnections } from '../../../node/src/tls/connections.ts';

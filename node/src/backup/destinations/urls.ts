@@ -1,10 +1,6 @@
 // Parses and formats the URLs of destinations. No SDK is loaded for that.
-import type {
-  AzureContainer,
-  GcsBucket,
-  KitBackup,
-  KitDestination,
-} from '../../kubernetes/index.ts';
+import type { KitBackup } from '../../cluster-config/index.ts';
+import type { AzureContainer, GcsBucket, KitDestination } from '../../kubernetes/index.ts';
 import { BackupError } from '../errors.ts';
 import { s3UrlOf } from './s3-url.ts';
 

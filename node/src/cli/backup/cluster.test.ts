@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import type { KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import { parseLine } from '../../terminal/flags.ts';
 import { isStartedByHand, selectedKit } from './cluster.ts';
 import { SECONDARY } from './flags.ts';

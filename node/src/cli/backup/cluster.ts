@@ -3,7 +3,7 @@
 import type { ClusterAccess, ClusterTls } from '../../cluster-access/access.ts';
 import { kitCluster } from '../../cluster-access/kit-cluster.ts';
 import { localCluster } from '../../cluster-access/local-cluster.ts';
-import type { KitFile, SelectedKit } from '../../kubernetes/index.ts';
+import type { KitFile, SelectedKit } from '../../cluster-config/index.ts';
 import { readKitFile } from '../../cluster-config/kit-reader.ts';
 import { workingDirectory } from '../../platform/process/invocation.ts';
 import { UsageError } from '../../terminal/errors.ts';

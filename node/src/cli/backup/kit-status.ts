@@ -3,7 +3,7 @@
 import { namesSamePlace } from '../../backup/destinations/place.ts';
 import { kitDestination } from '../../backup/destinations/urls.ts';
 import { kubernetesStatus, type StatusSink } from '../../backup/status.ts';
-import type { SelectedKit } from '../../kubernetes/index.ts';
+import type { SelectedKit } from '../../cluster-config/index.ts';
 import type { Flags } from '../../terminal/flags.ts';
 
 /** Undefined if the command writes to another destination, or backs up another cluster. */

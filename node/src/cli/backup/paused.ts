@@ -2,7 +2,8 @@
 import { isDrill } from '../../base/index.ts';
 import { readStates } from '../../client/member-pages.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
-import { KubernetesApi, RecordStore, isStandby, type KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { KubernetesApi, RecordStore, isStandby } from '../../kubernetes/index.ts';
 import type { ReportedCode } from '../../wire/member-states.ts';
 
 const TIMEOUT_MS = 3_000;

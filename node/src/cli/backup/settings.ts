@@ -15,7 +15,7 @@ import {
 import { DEFAULT_WINDOW } from '../../backup/settings.ts';
 import { localCluster } from '../../cluster-access/local-cluster.ts';
 import { nodeBackup, type NodeBackup } from '../../kubeadm/backup-settings.ts';
-import type { KitBackup, KitLoosening, SelectedKit } from '../../kubernetes/index.ts';
+import type { KitBackup, KitLoosening, SelectedKit } from '../../cluster-config/index.ts';
 import { workingDirectory } from '../../platform/process/invocation.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import type { Flags } from '../../terminal/flags.ts';
@@ -132,7 +132,7 @@ function ofKit(backup: KitBackup, given: string): Configured {
   return {
     url,
     keyFiles: keyFilesOf(backup.encryptionKeyFile),
-    compression: backup.compression ?? 'none',
+    compression: backup.compression,
     retention: backup.retention,
     verifies: backup.verify,
     prunesWhenFull: isOwnDestination && backup.pruneWhenFull === true,

@@ -13,7 +13,7 @@ import {
 } from '../../backup/index.ts';
 import { NO_STATUS, type StatusSink } from '../../backup/status.ts';
 import type { VolumeOptions } from '../../backup/volume.ts';
-import type { SelectedKit } from '../../kubernetes/index.ts';
+import type { SelectedKit } from '../../cluster-config/index.ts';
 import { withSnapshotOf } from '../../recovery/index.ts';
 import { isPlainSnapshot, requirePlain } from '../../recovery/offline/compressed-snapshot.ts';
 import type { Flags } from '../../terminal/flags.ts';

@@ -5,7 +5,7 @@ import { rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { BackupSettings, Destination } from '../../backup/index.ts';
 import { backupOf, manifestObject } from '../../backup/manifest.ts';
-import type { SelectedKit } from '../../kubernetes/index.ts';
+import type { SelectedKit } from '../../cluster-config/index.ts';
 import { withTemporaryDirectory } from '../../platform/temporary-directory.ts';
 import type { DatabaseSource } from '../../recovery/index.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { BackupSettings } from '../../backup/index.ts';
 import type { Login } from '../../client/index.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
-import type { KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CONFLICT_POLICIES,
   LEASE_POLICIES,

@@ -2,7 +2,9 @@
 // reconciler applies to `tls.provided`. The members keep reading those Secrets, so renewals continue.
 import { X509Certificate } from 'node:crypto';
 import { posix } from 'node:path';
-import { USUAL_TLS_KEYS, type KitFile, type TlsKeys } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { defaultKitFile } from '../../cluster-config/kit-file.ts';
+import { USUAL_TLS_KEYS, type TlsKeys } from '../../kubernetes/index.ts';
 import { commonNameIn } from '../../platform/x509/names.ts';
 import { firstDeploymentProblem } from '../../reconcile/index.ts';
 import type { Takeover } from './context.ts';
@@ -133,23 +135,11 @@ function rootProblem(certificate: string): string | undefined {
 /** The configuration that the Helm values will give the reconciler. */
 function kitOf(installation: Installation): KitFile {
   const { name, namespace, set, template } = installation;
+  const kit = defaultKitFile(name, namespace);
   return {
-    name,
-    namespace,
+    ...kit,
     clusterDomain: clusterDomainOf(installation) ?? '',
     members: set.spec.replicas,
-    storage: { size: '' },
-    backup: null,
-    tls: {
-      mode: tlsModeOf(template),
-      issuer: 'provided',
-      caGeneration: 1,
-      caLifetimeDays: 1,
-      certificateLifetimeDays: 1,
-      extraSans: [],
-      serverSecret: `${name}-server-tls`,
-      peerSecret: `${name}-peer-tls`,
-      clientSecret: `${name}-client-tls`,
-    },
+    tls: { ...kit.tls, mode: tlsModeOf(template), issuer: 'provided' },
   };
 }

@@ -2,6 +2,7 @@
 // Certificate after its credentialGeneration, but users only move forward. When the two differ, as
 // after a rollback, the reconciler adds a copy of that Certificate with the right name.
 import { isDeepStrictEqual } from 'node:util';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CERTIFICATES,
   SECRETS,
@@ -10,7 +11,6 @@ import {
   reissuedSecretName,
   runTimeMetadata,
   type KitClient,
-  type KitFile,
 } from '../../kubernetes/index.ts';
 import type { Pair, WantedLeaf } from '../../pki/index.ts';
 import { requestReissue } from '../act.ts';

@@ -1,11 +1,11 @@
 // Closes a cluster with declared clients before its members start, so that nobody has access until
 // the first pass has enabled authentication.
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CLIENT_STATE_FILE,
   awaitingFirstPass,
   parseClientState,
   writeClientState,
-  type KitFile,
 } from '../../kubernetes/index.ts';
 import { commonNameOf } from '../certificates.ts';
 import type { Api, Snapshot } from '../objects.ts';

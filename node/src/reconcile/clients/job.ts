@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isEtcdError, messageOf } from '../../base/index.ts';
 import type { ClientOptions } from '../../client/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CLIENT_STATE_FILE,
   CONFIG_MAPS,
@@ -15,7 +16,6 @@ import {
   writeClientState,
   type ClientState,
   type ConfigMap,
-  type KitFile,
 } from '../../kubernetes/index.ts';
 import { commonNameOf, type StoredLeaf } from '../certificates.ts';
 import { kitConfigMap, recordConfigMap } from '../names.ts';

@@ -1,7 +1,8 @@
 // The Secrets behind generated passwords: the seed that they are derived from, and the login that
 // the cluster's own jobs and tools use without mutual TLS.
 import { randomBytes } from 'node:crypto';
-import { SECRETS, isKubernetesError, type KitFile, type Secret } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { SECRETS, isKubernetesError, type Secret } from '../../kubernetes/index.ts';
 import { base64, metadataOf } from '../act.ts';
 import { WRITTEN_AT, textsOf, writtenAt, type Api } from '../objects.ts';
 import { passwordOf } from './accounts.ts';

@@ -2,12 +2,8 @@
 // trusted, and its certificate is reissued when that one is, by the same CA. A rotation therefore
 // needs no steps of its own for clients.
 import { posix } from 'node:path';
-import {
-  CLIENT_PORT,
-  shortServiceHost,
-  type KitClient,
-  type KitFile,
-} from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { CLIENT_PORT, shortServiceHost, type KitClient } from '../../kubernetes/index.ts';
 import {
   bundleOf,
   issueLeaf,

@@ -1,6 +1,7 @@
 // Writes one client's Secret in its namespace.
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   RBAC_ROLES,
   SECRETS,
@@ -8,7 +9,6 @@ import {
   isKubernetesError,
   runTimeMetadata,
   type KitClient,
-  type KitFile,
   type ObjectName,
   type Secret,
 } from '../../kubernetes/index.ts';

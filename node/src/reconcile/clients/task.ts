@@ -36,7 +36,7 @@ export class ClientTask implements Task {
   async step({ kit, isNew }: StepInput): Promise<Outcome> {
     const { job, timer } = this;
     if (isNew) timer.reset();
-    if (kit.stopped === true) return job.syncWhileStopped().then(() => STOPPED);
+    if (kit.stopped) return job.syncWhileStopped().then(() => STOPPED);
     try {
       const problems = await job.sync();
       if (problems.length === 0) {

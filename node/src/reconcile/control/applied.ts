@@ -1,12 +1,12 @@
 // The StatefulSet annotation that `kubectl wait` waits for. It names the deployment that is applied,
 // so it cannot be mistaken for a later one. See docs/design/kubernetes.md#waiting-with-kubectl.
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   STATEFUL_SETS,
   TEMPLATE_CHECKSUM,
   isInProgress,
   isRolledOut,
-  type KitFile,
   type KubernetesObject,
   type ReconcilerStatus,
   type StatefulSet,

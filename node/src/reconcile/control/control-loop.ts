@@ -1,10 +1,10 @@
 // The reconciler: one loop for each task, so that none holds up another, and one that publishes
 // their status.
 import { messageOf } from '../../base/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CONDITION_TYPES,
   type ConditionType,
-  type KitFile,
   type KubernetesApi,
   type ReconcilerStatus,
 } from '../../kubernetes/index.ts';

@@ -1,10 +1,10 @@
 // The Lease that selects one process to reconcile. Safety does not depend on it, because every
 // write is conditional.
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   LEASES,
   isKubernetesError,
   runTimeMetadata,
-  type KitFile,
   type KubernetesApi,
   type Lease,
 } from '../../kubernetes/index.ts';

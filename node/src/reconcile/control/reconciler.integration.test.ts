@@ -1,5 +1,6 @@
 // The running reconciler, and the Job that waits for it, against a fake API server.
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   KubernetesApi,
   KubernetesError,
@@ -9,7 +10,6 @@ import {
   placeholderRecord,
   parseReconcilerStatus,
   type ConfigMap,
-  type KitFile,
 } from '../../kubernetes/index.ts';
 import { FakeApi } from '../../kubernetes/testing/fake-api.ts';
 import { reconcile, type ReconcileOptions } from '../reconcile.ts';

@@ -1,12 +1,12 @@
 // The ConfigMap <name>-status. The reconciler writes its status there, and `binnacle reconcile` its
 // request for a new check.
 import { z } from 'zod';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   STATUS_KEY,
   parseReconcilerStatus,
   statusConfigMap,
-  type KitFile,
   type ObjectMeta,
   type ReconcilerStatus,
 } from '../../kubernetes/index.ts';

@@ -2,7 +2,7 @@
 // CA changes, so the reconciler requests that by deleting the Secret. No manifest depends on a
 // generation, and a rollback therefore changes nothing.
 import type { X509Certificate } from 'node:crypto';
-import type { KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import { endMs } from '../../platform/x509/path.ts';
 import { CA_ORGANIZATION } from '../authority-state.ts';
 import {

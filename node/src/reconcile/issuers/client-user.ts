@@ -1,6 +1,6 @@
 // With mutual TLS, jobs and the reconciler log in with the common name of the client certificate.
 // Any name is deployed, because authentication may be disabled, or the user may have the root role.
-import type { KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import { commonNameIn } from '../../platform/x509/names.ts';
 import { leafCertificate, type StoredLeaf } from '../certificates.ts';
 import { sourceNames, wantedLeaves } from '../names.ts';

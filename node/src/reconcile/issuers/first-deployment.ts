@@ -1,5 +1,5 @@
 // Checks a certificate before any cluster uses it, with the rules for `tls.provided`.
-import type { KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import type { StoredLeaf } from '../certificates.ts';
 import { problemOf } from '../checks.ts';
 import type { Role } from '../names.ts';

@@ -1,10 +1,10 @@
 // What a certificate from an issuer lacks, judged by the code that members and clients verify it
 // with.
 import { peerCommonName } from '../../base/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   neededPeerNames,
   neededServerNames,
-  type KitFile,
   type NeededName,
   type Topology,
 } from '../../kubernetes/index.ts';

@@ -1,6 +1,7 @@
 // Edge cases of cert-manager, provided Secrets and trust bundles.
 import { beforeEach, describe, expect, it } from 'vitest';
-import { CONFIG_MAPS, SECRETS, type KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { CONFIG_MAPS, SECRETS } from '../../kubernetes/index.ts';
 import {
   createAuthority,
   issueLeaf,

@@ -29,7 +29,7 @@ export function reasonToReissue(
 ): string | undefined {
   const leaf = observed.leaves[role];
   if (leaf === undefined) return undefined;
-  const wanted = kit.tls.certificateGeneration ?? 1;
+  const wanted = kit.tls.certificateGeneration;
   const issued = leaf.generation ?? 1;
   if (wanted > issued) return `tls.certificateGeneration changed from ${issued} to ${wanted}`;
   return retired?.includes(leafFingerprint(leaf)) === true ? 'rotation was requested' : undefined;

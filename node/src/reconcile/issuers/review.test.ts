@@ -1,6 +1,7 @@
 // Which renewals of provided certificates are deployed, and what the status says about them.
 import { beforeEach, expect, test } from 'vitest';
-import { PODS, STATEFUL_SETS, podHost, podHosts, type KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { PODS, STATEFUL_SETS, podHost, podHosts } from '../../kubernetes/index.ts';
 import { createAuthority, issueLeaf, readAuthority, type Pair } from '../../pki/index.ts';
 import { withRemarks } from '../certificate-report.ts';
 import { ROLES, wantedLeaves, type Role } from '../names.ts';

@@ -1,7 +1,8 @@
 // Decides which certificates of an issuer may replace those in use, and what to report about both.
 // A renewal is rejected only for a flaw that the certificate in use does not have, so that no
 // certificate expires over a flaw that the cluster already lives with.
-import { PODS, SPARE_ORDINAL, type KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { PODS, SPARE_ORDINAL } from '../../kubernetes/index.ts';
 import { bundleOf } from '../../pki/index.ts';
 import { endMs, expiresSoon } from '../../platform/x509/path.ts';
 import { newestCopies, readableCertificates, type StoredLeaf } from '../certificates.ts';

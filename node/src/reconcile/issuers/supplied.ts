@@ -1,6 +1,6 @@
 // Certificates that arrive in Secrets, from cert-manager or from the user.
 import type { X509Certificate } from 'node:crypto';
-import type { KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import { present } from '../../base/index.ts';
 import { newestCopies, readableCertificates, type StoredLeaf } from '../certificates.ts';
 import { anchorsOf, chainsTo, problemOf } from '../checks.ts';

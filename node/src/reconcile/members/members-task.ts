@@ -1,10 +1,10 @@
 // The task for the membership. Members join and leave on their own, so it mostly reports.
 import { messageOf } from '../../base/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   MAX_MEMBERS,
   PERSISTENT_VOLUME_CLAIMS,
   createProgressSecret,
-  type KitFile,
 } from '../../kubernetes/index.ts';
 import { claimName } from '../names.ts';
 import {
@@ -81,7 +81,7 @@ async function quorumRemedy({ api }: TaskDeps, { kit, members }: ClusterState): 
   return `. There is no quorum. If members was lowered while the cluster was stopped, set it back to ${before}, and lower it once the cluster is healthy`;
 }
 
-const replicasOf = (kit: KitFile): number => (kit.stopped === true ? 0 : kit.members);
+const replicasOf = (kit: KitFile): number => (kit.stopped ? 0 : kit.members);
 
 const textOf = (obstacles: readonly Obstacle[]): string =>
   obstacles.map(({ text }) => text).join('; ');

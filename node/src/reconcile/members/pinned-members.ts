@@ -1,12 +1,12 @@
 // A DoNotSchedule constraint can be newer than a member's volume, which may tie the member to a
 // node or zone that the constraint rules out. Such a member was running before, so it is let
 // through: the running pods get a label that the constraint ignores, until it is scheduled.
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   PERSISTENT_VOLUME_CLAIMS,
   PODS,
   SPREAD_EXEMPT_LABEL,
   schedulingFailure,
-  type KitFile,
   type PersistentVolumeClaim,
   type Pod,
   type StatefulSet,

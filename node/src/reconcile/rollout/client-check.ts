@@ -3,13 +3,13 @@
 import { isIPv6 } from 'node:net';
 import { isEtcdError, messageOf } from '../../base/index.ts';
 import { Client, op, type ClientOptions } from '../../client/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CLIENT_PORT,
   SECRETS,
   isKubernetesError,
   shortServiceHost,
   type KitClient,
-  type KitFile,
   type KitPermission,
 } from '../../kubernetes/index.ts';
 import { loginIn, loginSecret } from '../clients/passwords.ts';

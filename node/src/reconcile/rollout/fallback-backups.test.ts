@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CONTROLLER_REVISIONS,
   CRON_JOBS,
   DEPLOYMENTS,
   JOBS,
   type Job,
-  type KitFile,
 } from '../../kubernetes/index.ts';
 import { hasEnded } from '../jobs.ts';
 import { MemoryApi } from '../testing/memory-api.ts';

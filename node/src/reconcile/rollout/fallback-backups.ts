@@ -26,7 +26,7 @@ type State = Pick<ClusterState, 'kit' | 'set'>;
 
 /** Never rejects. Returns what the status must say about the backups. */
 export async function keepBackupsRunning(deps: Deps, state: State): Promise<string[]> {
-  if (state.kit.backup === null || state.kit.stopped === true) return [];
+  if (state.kit.backup === null || state.kit.stopped) return [];
   const remarks = await Promise.all([
     replaceScheduledJobs(deps, state).catch((error: unknown) => [
       `scheduled backups may not run: ${messageOf(error)}`,

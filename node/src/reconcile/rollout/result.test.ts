@@ -1,10 +1,6 @@
 import { expect, test } from 'vitest';
-import {
-  DEPLOYMENTS,
-  ROLLOUT_GATE,
-  rolloutResultOf,
-  type KitFile,
-} from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { DEPLOYMENTS, ROLLOUT_GATE, rolloutResultOf } from '../../kubernetes/index.ts';
 import { MemoryApi } from '../testing/memory-api.ts';
 import { isAllowed } from '../testing/rbac.ts';
 import { reportResult, type Progress } from './result.ts';

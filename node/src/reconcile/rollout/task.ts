@@ -1,5 +1,6 @@
 // The task for rolling updates. It tries the newest template, replaces the pods, returns them to the
 // previous template if the new one fails, and keeps the rollout gate true.
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   PODS,
   gateOf,
@@ -9,7 +10,6 @@ import {
   removeGatePod,
   setGate,
   setStrategy,
-  type KitFile,
   type ObjectName,
   type StatefulSet,
 } from '../../kubernetes/index.ts';

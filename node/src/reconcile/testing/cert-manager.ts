@@ -1,5 +1,6 @@
 // A stand-in for cert-manager with CA and SelfSigned issuers. test/kubernetes/cert-manager checks
 // that it behaves as the real controllers do.
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CERTIFICATES,
   SECRETS,
@@ -7,7 +8,6 @@ import {
   issuedSecretName,
   runTimeMetadata,
   type Certificate,
-  type KitFile,
   type Secret,
 } from '../../kubernetes/index.ts';
 import { createAuthority, readAuthority, renewAuthority, type Pair } from '../../pki/index.ts';

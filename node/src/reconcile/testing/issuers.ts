@@ -1,5 +1,6 @@
 // The settings of each issuer, and a CA that belongs to the user.
-import { SECRETS, type KitFile, type KitTls } from '../../kubernetes/index.ts';
+import type { KitFile, KitTls } from '../../cluster-config/index.ts';
+import { SECRETS } from '../../kubernetes/index.ts';
 import { createAuthority, type Pair } from '../../pki/index.ts';
 import { base64 } from '../act.ts';
 import { ROLES, wantedLeaves } from '../names.ts';

@@ -1,34 +1,19 @@
 // The default configuration for tests.
-import type {
-  KitBackup,
-  KitClient,
-  KitDestination,
-  KitFile,
-  KitTls,
-} from '../../kubernetes/index.ts';
+import type { KitBackup, KitFile, KitTls } from '../../cluster-config/index.ts';
+import { defaultKitFile } from '../../cluster-config/kit-file.ts';
+import type { KitClient, KitDestination } from '../../kubernetes/index.ts';
 
 export const START_MS = Date.parse('2026-01-01T00:00:00Z');
 
+const DEFAULTS = defaultKitFile('binnacle', 'c');
+
+/** A rotation waits for no client, and the task's options set its grace period. */
 export function testKit(tls: Partial<KitTls> = {}, members: number = 3): KitFile {
+  const { clientGraceSeconds: _, ...defaults } = DEFAULTS.tls;
   return {
-    name: 'binnacle',
-    namespace: 'c',
-    clusterDomain: 'cluster.local',
+    ...DEFAULTS,
     members,
-    tls: {
-      mode: 'mutual',
-      issuer: 'self',
-      caGeneration: 1,
-      caLifetimeDays: 3650,
-      certificateLifetimeDays: 365,
-      extraSans: [],
-      serverSecret: 'binnacle-server-tls',
-      peerSecret: 'binnacle-peer-tls',
-      clientSecret: 'binnacle-client-tls',
-      ...tls,
-    },
-    storage: { size: '8Gi' },
-    backup: null,
+    tls: { ...defaults, oldCaIdleMinutes: 0, rotateInBackground: false, ...tls },
   };
 }
 
@@ -61,7 +46,6 @@ function destinationJson({ kind, ...place }: KitDestination, isOwnVolume = false
 
 function backupJson({ destination, encryptionKeyFile, pruneWhenFull, ...others }: KitBackup) {
   return {
-    compression: 'none',
     ...others,
     destination: destinationJson(destination, pruneWhenFull),
     encryption: { keyFile: encryptionKeyFile },
@@ -71,16 +55,15 @@ function backupJson({ destination, encryptionKeyFile, pruneWhenFull, ...others }
 /** The text of a kit.json from which jobs derive `kit`, which must not have `bootstrap`. */
 export function kitJson(kit: KitFile, clientGraceSeconds = 0): string {
   const { name, namespace, clusterDomain, storage, backup, secondaryBackup, clients = [] } = kit;
-  const unset = { oldCaIdleMinutes: 0, rotateInBackground: false, pinIssuer: false };
   const secondary = secondaryBackup && backupJson(secondaryBackup);
   return JSON.stringify({
-    installer: { name, namespace, storageClass: storage.class ?? '', backupClaim: backup?.claim },
+    installer: { name, namespace, storageClass: storage.class, backupClaim: backup?.claim },
     members: kit.members,
     stopped: kit.stopped,
     commonLabels: kit.common?.labels,
     commonAnnotations: kit.common?.annotations,
     storage,
-    tls: { ...unset, clientGraceSeconds, clusterDomain, ...kit.tls },
+    tls: { clientGraceSeconds, clusterDomain, ...kit.tls },
     backup: backup ? { enabled: true, ...backupJson(backup), secondary } : undefined,
     clients: Object.fromEntries(clients.map((client) => [client.name, clientJson(client)])),
   });

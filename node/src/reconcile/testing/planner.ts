@@ -1,5 +1,6 @@
 // Runs the planner without members, and with every gate open.
-import { CONFIG_MAPS, SECRETS, type KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { CONFIG_MAPS, SECRETS } from '../../kubernetes/index.ts';
 import { act, base64 } from '../act.ts';
 import { reviewCertificates } from '../issuers/review.ts';
 import { observe, textsOf, type Snapshot } from '../objects.ts';

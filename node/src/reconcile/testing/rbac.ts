@@ -1,6 +1,6 @@
 // The RBAC rules that the job needs. The deployed Role grants exactly these, and a test checks that
 // the job uses no others.
-import type { KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   authoritySecret,
   backupClaimName,

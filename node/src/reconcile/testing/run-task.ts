@@ -1,5 +1,6 @@
 // Steps one task on a simulated clock, as `binnacle reconcile` does on the real one.
-import { isKubernetesError, type KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { isKubernetesError } from '../../kubernetes/index.ts';
 import { newestKit, type Api } from '../objects.ts';
 import { ReconcileError, acted, type Outcome, type Task } from '../task.ts';
 

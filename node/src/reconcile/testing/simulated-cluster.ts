@@ -1,14 +1,8 @@
 // Simulated members and clients that load the job's Secrets and policy late, in any order, and
 // restart at random. After each change, the simulation checks that all of them can still connect.
 import { isDeepStrictEqual } from 'node:util';
-import {
-  CONFIG_MAPS,
-  PODS,
-  SECRETS,
-  STATEFUL_SETS,
-  type KitFile,
-  type Secret,
-} from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { CONFIG_MAPS, PODS, SECRETS, STATEFUL_SETS, type Secret } from '../../kubernetes/index.ts';
 import { fingerprintOf } from '../../pki/index.ts';
 import {
   mergeRetirements,

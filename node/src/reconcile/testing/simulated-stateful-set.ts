@@ -1,4 +1,5 @@
 // The StatefulSet controller, and a scheduler that respects node pools and where volumes are.
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   PERSISTENT_VOLUME_CLAIMS as CLAIMS,
@@ -10,7 +11,6 @@ import {
   TRIAL_RESOURCES,
   isOutdated,
   isReady,
-  type KitFile,
   type PersistentVolumeClaim as Claim,
   type Pod,
   type StatefulSet,
@@ -56,7 +56,7 @@ export class SimulatedStatefulSet {
 
   /** Deployment tools write the ConfigMap before the StatefulSet. */
   deployConfigMap({ members, stopped, size, generation, class: name }: Settings): void {
-    const storage = { size, class: name, ...(generation > 1 && { generation }) };
+    const storage = { ...testKit().storage, size, class: name ?? '', generation };
     this.kit = { ...testKit({}, members), stopped, storage };
     const data = { 'kit.json': kitJson(this.kit) };
     this.api.put(CONFIG_MAPS, { metadata: { name: 'binnacle-config' }, data });

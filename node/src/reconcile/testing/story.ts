@@ -1,5 +1,6 @@
 // An operator's changes to a simulated cluster, and the jobs that apply them.
 import assert from 'node:assert/strict';
+import type { KitFile, KitTls } from '../../cluster-config/index.ts';
 import {
   CLIENT_STATE_FILE,
   CONFIG_MAPS,
@@ -9,8 +10,6 @@ import {
   mergeLedgers,
   parseClientState,
   writeClientState,
-  type KitFile,
-  type KitTls,
   type Secret,
 } from '../../kubernetes/index.ts';
 import { commonNameOf } from '../certificates.ts';
@@ -118,7 +117,7 @@ export class Story {
       else set({ caGeneration: tls.caGeneration + 1 });
     } else if (change === 'new leaves') {
       if (provided !== undefined) await outside.renew();
-      else set({ certificateGeneration: (tls.certificateGeneration ?? 1) + 1 });
+      else set({ certificateGeneration: tls.certificateGeneration + 1 });
     } else if (change === 'new credentials') {
       const credentialGeneration = (kit.clients?.[0]?.credentialGeneration ?? 0) + 1;
       this.deploy({ ...kit, clients: [testClient({ name: 'shop', credentialGeneration })] });

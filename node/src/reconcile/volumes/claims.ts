@@ -1,5 +1,6 @@
 // The claims that the reconciler creates for members, and how an existing one compares with the
 // configuration.
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   LAST_POD,
   MOVING,
@@ -9,7 +10,6 @@ import {
   parseQuantity,
   runTimeMetadata,
   storageGenerationOf,
-  type KitFile,
   type PersistentVolumeClaim as Claim,
   type StatefulSet,
 } from '../../kubernetes/index.ts';
@@ -31,7 +31,7 @@ export const HANDOVER = 'binnacle.dev/handover';
 export const DATA_EPOCH = 'binnacle.dev/data-epoch';
 
 export const isOutdated = (claim: Claim, { storage }: KitFile): boolean =>
-  storageGenerationOf(claim) < (storage.generation ?? 1);
+  storageGenerationOf(claim) < storage.generation;
 
 export const isCreatedByReconciler = ({ metadata }: Claim): boolean =>
   metadata.annotations?.[REQUESTED_CLASS] !== undefined;
@@ -44,7 +44,7 @@ export function isAsConfigured(claim: Claim, { storage }: KitFile, set: Stateful
   const requested =
     claim.metadata.annotations?.[REQUESTED_CLASS] ?? template?.spec?.storageClassName ?? '';
   const hasClass =
-    storage.class === undefined ? requested === '' : claim.spec?.storageClassName === storage.class;
+    storage.class === '' ? requested === '' : claim.spec?.storageClassName === storage.class;
   return hasClass && parseQuantity(sizeOf(claim)) === parseQuantity(storage.size);
 }
 
@@ -56,8 +56,8 @@ export function isUnused({ spec, status }: Claim): boolean {
 
 /** The annotations of a claim that belongs to the configured generation. */
 export const generationMarks = ({ storage }: KitFile): Record<string, string> => ({
-  [STORAGE_GENERATION]: `${storage.generation ?? 1}`,
-  [REQUESTED_CLASS]: storage.class ?? '',
+  [STORAGE_GENERATION]: `${storage.generation}`,
+  [REQUESTED_CLASS]: storage.class,
 });
 
 export function newClaim(
@@ -93,7 +93,7 @@ export function newClaim(
     },
     spec: {
       accessModes: ['ReadWriteOnce'],
-      ...(storage.class !== undefined && { storageClassName: storage.class }),
+      ...(storage.class !== '' && { storageClassName: storage.class }),
       resources: { requests: { storage: storage.size } },
     },
   };

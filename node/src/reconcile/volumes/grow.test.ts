@@ -1,15 +1,15 @@
 import { beforeEach, expect, it } from 'vitest';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   KubernetesError,
   PERSISTENT_VOLUME_CLAIMS,
   STATEFUL_SETS,
-  type KitFile,
 } from '../../kubernetes/index.ts';
 import { testKit } from '../testing/kit.ts';
 import { MemoryApi } from '../testing/memory-api.ts';
 import { growBackupVolume, growVolumes } from './grow.ts';
 
-const kit: KitFile = { ...testKit(), storage: { size: '20Gi' } };
+const kit: KitFile = { ...testKit(), storage: { ...testKit().storage, size: '20Gi' } };
 let api: MemoryApi;
 
 beforeEach(() => {
@@ -86,6 +86,7 @@ it('creates the backup volume, grows it, and only warns when a rollback asks for
       destination: { kind: 'volume', path: '/backup' } as const,
       retention: { count: 1, days: 1 },
       encryptionKeyFile: '',
+      compression: 'none' as const,
       verify: true,
       claim: { size, storageClass: 'slow' },
     };

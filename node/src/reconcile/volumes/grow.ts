@@ -1,5 +1,6 @@
 // Expands the members' claims to storage.size. The StatefulSet's claim template is immutable, so a
 // claim that it creates later has to be expanded too.
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   MAX_MEMBERS,
   PERSISTENT_VOLUME_CLAIMS,
@@ -7,7 +8,6 @@ import {
   isKubernetesError,
   parseQuantity,
   runTimeMetadata,
-  type KitFile,
   type PersistentVolumeClaim,
 } from '../../kubernetes/index.ts';
 import { backupClaimName, claimName } from '../names.ts';
@@ -56,9 +56,7 @@ export async function growVolumes(api: Api, kit: KitFile): Promise<VolumeResult>
   const kept = claims.filter((claim) => !isOutdated(claim, kit));
   await resize(api, kit, kept, { key: 'storage.size', size }, result);
   const { class: wanted } = kit.storage;
-  const others = kept.filter(
-    ({ spec }) => wanted !== undefined && spec?.storageClassName !== wanted,
-  );
+  const others = kept.filter(({ spec }) => wanted !== '' && spec?.storageClassName !== wanted);
   if (others.length > 0)
     result.classWarning = `storage.class is ${wanted}, but these volumes keep their class: ${others.map(({ metadata, spec }) => `${metadata.name} (${spec?.storageClassName ?? 'none'})`).join(', ')}. Raise storage.generation to replace them`;
   result.expanding.push(
@@ -160,7 +158,7 @@ function isBound(claim: PersistentVolumeClaim | undefined): claim is Claim {
 /** How many claims to wait for: all replicas if the template is too small, otherwise 0. */
 async function replicasToGrow(api: Api, kit: KitFile, wanted: number): Promise<number> {
   // Claims from the template are replaced, not expanded.
-  if (kit.storage.generation !== undefined) return 0;
+  if (kit.storage.generation > 1) return 0;
   const { namespace, name } = kit;
   const statefulSet = await api.find(STATEFUL_SETS, { namespace, name });
   const [template] = statefulSet?.spec?.volumeClaimTemplates ?? [];

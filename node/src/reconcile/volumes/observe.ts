@@ -1,6 +1,7 @@
 // Reads the state of the members and their volumes. The reconciler keeps no state of its own.
 import { z } from 'zod';
 import { formatId } from '../../base/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   PERSISTENT_VOLUME_CLAIMS,
@@ -14,7 +15,6 @@ import {
   parseRecord,
   type Change,
   type ClusterRecord,
-  type KitFile,
   type ObjectName,
   type PersistentVolumeClaim,
   type Pod,

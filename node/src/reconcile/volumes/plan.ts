@@ -38,10 +38,10 @@ export function planVolumes(state: ClusterState, goal: Goal): VolumeStep {
   if (members.length === 0) return planStopped(state) ?? DONE;
   // The ConfigMap is deployed first. A move must not begin with the previous placement.
   const isDeployed =
-    storageGenerationOf(set) === (kit.storage.generation ?? 1) &&
+    storageGenerationOf(set) === kit.storage.generation &&
     set.status?.observedGeneration === set.metadata.generation;
   if (!isDeployed) {
-    const isAffected = kit.storage.generation ?? spare.claim ?? isMoveRequested(state);
+    const isAffected = kit.storage.generation > 1 || spare.claim || isMoveRequested(state);
     return isAffected ? wait('the StatefulSet has the new configuration') : DONE;
   }
   const upkeep = planUpkeep(state);

@@ -1,5 +1,6 @@
 // The task for the members' volumes: it expands them, and replaces them.
-import { EVENTS, storageGenerationOf, type KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
+import { EVENTS, storageGenerationOf } from '../../kubernetes/index.ts';
 import { recordGenerations } from '../generations.ts';
 import {
   STOPPED,

@@ -85,7 +85,7 @@ export function isEmpty({ claim, report }: Slot): boolean {
 function handOver(slot: Slot, { kit, set, spare }: ClusterState): VolumeStep | undefined {
   const { claim, pod, name } = slot;
   if (claim === undefined)
-    return (kit.storage.generation ?? spare.claim) ? { kind: 'create-claim', slot } : undefined;
+    return kit.storage.generation > 1 || spare.claim ? { kind: 'create-claim', slot } : undefined;
   const { finalizers = [] } = claim.metadata;
   if (!isTerminating(claim) || !finalizers.includes(HANDOVER)) return undefined;
   // The first pod determines where the new volume is created, so it must have the newest template.

@@ -97,7 +97,7 @@ export async function headlessService(api: ClientApi, { kit, set }: Observed) {
 export function textOf({ kit, spare }: ClusterState, { kind, slot }: Write): string {
   const { size, class: storageClass } = kit.storage;
   const claim = claimName(kit, slot.ordinal);
-  const wanted = `${size}, ${storageClass === undefined ? 'the default class' : `class ${storageClass}`}`;
+  const wanted = `${size}, ${storageClass === '' ? 'the default class' : `class ${storageClass}`}`;
   switch (kind) {
     case 'annotate':
       return `record the state of volume ${claim}`;

@@ -1,6 +1,6 @@
 // Turns bootstrap.from into flags of `binnacle restore`.
 import { ownerText, type Owner } from '../../backup/index.ts';
-import type { BootstrapPoint } from '../../kubernetes/index.ts';
+import type { BootstrapPoint } from '../../cluster-config/index.ts';
 import { claimBootstrap } from '../index.ts';
 
 export interface BackupLocation {

@@ -7,6 +7,7 @@ import { isOwnedBy, type Manifest } from '../../backup/index.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
 import type { RestorePlan } from './plan.ts';
 import { KEEP_VOLUME, messageOf } from '../../base/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   PEER_PORT,
   RecordStore,
@@ -17,7 +18,6 @@ import {
   podHost,
   probeUrl,
   type ClusterRecord,
-  type KitFile,
   type KubernetesApi,
 } from '../../kubernetes/index.ts';
 import { callUrl, textOf } from '../../peer/route-client.ts';

@@ -1,6 +1,6 @@
 // A recovery into a new namespace or Kubernetes cluster creates a new CA. The status checks
 // only the clients' Secrets, so it cannot report a running client that still has the old CA.
-import type { KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 
 /** Ends a restore over a cluster that had lost all volumes. Undefined without TLS. */
 export function newCaAdvice({ tls }: KitFile): string | undefined {

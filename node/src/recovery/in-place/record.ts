@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf, parseId, present } from '../../base/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   type ClusterRecord,
   isSameData,
-  type KitFile,
   type KubernetesApi,
   newestGeneration,
   type RestoreRequest,

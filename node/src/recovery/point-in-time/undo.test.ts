@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Manifest } from '../../backup/manifest.ts';
 import { manifestAt } from '../../backup/testing/manifests.ts';
-import type { SelectedKit } from '../../kubernetes/index.ts';
+import type { SelectedKit } from '../../cluster-config/index.ts';
 import { chooseSafetyBackup } from './undo.ts';
 
 /**

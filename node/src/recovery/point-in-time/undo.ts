@@ -12,7 +12,7 @@ import type { ArchiveSource } from '../../backup/archive/ranges.ts';
 import { findRestorePoint, type RestorePoint } from './restore-point.ts';
 import { SAFETY_REASON } from '../in-place/safety-backup.ts';
 import { surveyMembers } from '../../backup/source.ts';
-import type { SelectedKit } from '../../kubernetes/index.ts';
+import type { SelectedKit } from '../../cluster-config/index.ts';
 import type { InPlaceTarget } from '../request.ts';
 
 /**
