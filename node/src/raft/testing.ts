@@ -12,12 +12,12 @@ const IDLE_HOST: ReplicaHost = {
   hasWatchers: () => false,
 };
 
-export function testReplica(
+export function testOptions(
   id: MemberId,
   voters: MemberId[],
   options: Partial<ReplicaOptions> = {},
-): Replica {
-  return new Replica({
+): ReplicaOptions {
+  return {
     id,
     log: new Log(),
     hardState: { term: 1, vote: 0n },
@@ -30,8 +30,11 @@ export function testReplica(
     logger: SILENT_LOGGER,
     host: IDLE_HOST,
     ...options,
-  });
+  };
 }
+
+export const testReplica = (...args: Parameters<typeof testOptions>): Replica =>
+  new Replica(testOptions(...args));
 
 /** Members 1 to `size`, led by member 1. */
 export class Group {
