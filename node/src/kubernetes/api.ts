@@ -289,3 +289,8 @@ function namespaceOf(namespace: string | undefined, of: Resource<KubernetesObjec
   if (namespace !== undefined && namespace !== '') return namespace;
   throw new KubernetesError(0, 'Invalid', 'metadata.namespace is missing', `write ${of.plural}`);
 }
+
+/** What a controller needs to read and write single objects. */
+export type ObjectApi = Pick<KubernetesApi, 'find' | 'create' | 'replace' | 'patch' | 'delete'>;
+
+export type ApplyingApi = ObjectApi & Pick<KubernetesApi, 'apply'>;

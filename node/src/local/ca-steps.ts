@@ -4,13 +4,13 @@
 import { present } from '../base/index.ts';
 import type { ClusterConfig, KitFile } from '../cluster-config/index.ts';
 import { defaultKitFile } from '../cluster-config/kit-file.ts';
-import type { KubernetesObject } from '../kubernetes/index.ts';
 import { bundleOf, certificatesOf, type Pair } from '../pki/index.ts';
 import { act, base64 } from '../reconcile/act.ts';
 import { writeAuthority } from '../reconcile/authority-state.ts';
 import { textOf } from '../reconcile/messages.ts';
 import { authoritySecret, caCopySecret } from '../reconcile/names.ts';
-import { LINKS_KEY, observe, type Api } from '../reconcile/objects.ts';
+import { LINKS_KEY, observe } from '../reconcile/objects.ts';
+import type { KubernetesObject, ObjectApi } from '../kubernetes/index.ts';
 import { plan } from '../reconcile/plan.ts';
 import type { CaRotation } from './rotation-file.ts';
 
@@ -63,7 +63,7 @@ async function advance(kit: KitFile, from: CaRotation, now: Date): Promise<CaRot
   }
 }
 
-function apiOver(objects: Record<string, string>): Api {
+function apiOver(objects: Record<string, string>): ObjectApi {
   const put = async <T extends KubernetesObject>(_: unknown, object: T): Promise<T> => {
     objects[object.metadata.name ?? ''] = JSON.stringify(object);
     return object;

@@ -2,16 +2,6 @@
 // changed after it was read is not overwritten; the reconciler plans again instead.
 import type { KitFile } from '../cluster-config/index.ts';
 import {
-  CONFIG_MAPS,
-  SECRETS,
-  placeholderRecord,
-  recordData,
-  runTimeMetadata,
-  type KubernetesObject,
-  type ObjectMeta,
-  type Secret,
-} from '../kubernetes/index.ts';
-import {
   bundleOf,
   createAuthority,
   issueLeaf,
@@ -22,15 +12,8 @@ import {
 import { assert, present } from '../base/index.ts';
 import { CA_ORGANIZATION, writeAuthority, type AuthorityState } from './authority-state.ts';
 import { withLinks } from './certificates.ts';
-import {
-  authoritySecret,
-  caCopySecret,
-  podName,
-  recordConfigMap,
-  secretNames,
-  wantedLeaves,
-  type Role,
-} from './names.ts';
+import { authoritySecret, caCopySecret, secretNames, wantedLeaves, type Role } from './names.ts';
+import { podName, recordConfigMap } from '../kubernetes/object-names.ts';
 import {
   GENERATION,
   LINKS_KEY,
@@ -38,15 +21,25 @@ import {
   SERIAL,
   WRITTEN_AT,
   policyData,
-  type Api,
   type Snapshot,
 } from './objects.ts';
+import {
+  CONFIG_MAPS,
+  SECRETS,
+  placeholderRecord,
+  recordData,
+  runTimeMetadata,
+  type KubernetesObject,
+  type ObjectMeta,
+  type Secret,
+  type ObjectApi,
+} from '../kubernetes/index.ts';
 import type { Policy } from './policy.ts';
 import type { Action, NewLeaf } from './step.ts';
 import type { Trust } from './trust.ts';
 
 export interface ActionContext {
-  readonly api: Api;
+  readonly api: ObjectApi;
   readonly kit: KitFile;
   readonly snapshot: Snapshot;
   readonly now: Date;
@@ -106,7 +99,7 @@ export async function act(context: ActionContext, action: Action): Promise<void>
 }
 
 /** @throws KubernetesError (Conflict) if cert-manager has already replaced the Secret */
-export async function requestReissue(api: Api, secret: Secret | undefined): Promise<void> {
+export async function requestReissue(api: ObjectApi, secret: Secret | undefined): Promise<void> {
   if (secret === undefined) return;
   const { namespace = '', name = '', uid } = secret.metadata;
   await api.delete(SECRETS, { namespace, name }, uid === undefined ? {} : { uid });

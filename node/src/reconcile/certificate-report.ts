@@ -59,12 +59,3 @@ export function probeIntervalMs(observed: Observed, now: Date): number {
   const leftMs = first === undefined ? Infinity : endMs(first) - now.getTime();
   return Math.min(DAY_MS, Math.max(5 * MINUTE_MS, leftMs / 8));
 }
-
-const READ_ONCE =
-  "applications that read ca.crt only at startup, such as kube-apiserver and other users of etcd's Go client,";
-
-/** Tells the operator to restart applications, for a new CA that the old one cannot sign. */
-export const restartNotice = (switchAt: Date | undefined): string =>
-  switchAt === undefined
-    ? `the old CA has not signed the new one, so ${READ_ONCE} cannot reconnect if they started before this rotation; restart them now`
-    : `the old CA cannot sign the new one, so ${READ_ONCE} must restart before ${switchAt.toISOString()}`;

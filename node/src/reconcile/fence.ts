@@ -6,8 +6,8 @@ import {
   STATEFUL_SETS,
   isKubernetesError,
   type ObjectName,
+  type ObjectApi,
 } from '../kubernetes/index.ts';
-import type { Api } from './objects.ts';
 import { REFRESH } from './pods.ts';
 import type { Observed, Slot } from './volumes/observe.ts';
 
@@ -26,7 +26,7 @@ const conflict = (operation: string) =>
  * @throws KubernetesError (Conflict) if the state has changed, or another stop may be under way
  */
 export async function assertUnchanged(
-  api: Api,
+  api: ObjectApi,
   state: Observed,
   target: Slot,
   now: Date,
@@ -58,7 +58,7 @@ export async function assertUnchanged(
  * @returns false if admission denies the update
  */
 async function cancelStop(
-  api: Api,
+  api: ObjectApi,
   { namespace }: ObjectName,
   { name, pod }: Slot,
   now: Date,

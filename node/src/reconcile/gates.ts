@@ -5,7 +5,7 @@ import type { KitFile } from '../cluster-config/index.ts';
 import { SPARE_ORDINAL } from '../kubernetes/index.ts';
 import { samePolicy } from '../server-flags/tls-policy.ts';
 import type { ClientCertificates } from '../wire/client-certificates.ts';
-import { ordinalOf, podName } from './names.ts';
+import { ordinalOf, podName } from '../kubernetes/object-names.ts';
 import { parsePolicy, policyText, type Policy } from './policy.ts';
 
 /** The certificates that a member uses for new connections, as hex SHA-256 fingerprints. */

@@ -1,16 +1,16 @@
 // Remembers that a generation was lowered, so that the status can say why raising it again does
 // nothing.
 import type { KitFile } from '../cluster-config/index.ts';
+import { hasOwnCa } from './issuers/cert-manager.ts';
+import { ROLES, policyConfigMap } from './names.ts';
 import {
   CONFIG_MAPS,
   usedGeneration,
   usedGenerationKey,
   usedGenerationText,
   type GenerationSetting,
+  type ObjectApi,
 } from '../kubernetes/index.ts';
-import { hasOwnCa } from './issuers/cert-manager.ts';
-import { ROLES, policyConfigMap } from './names.ts';
-import type { Api } from './objects.ts';
 import type { Observed } from './step.ts';
 
 interface Generation {
@@ -22,7 +22,7 @@ interface Generation {
 
 /** Returns a notice for each setting that has been below its highest number. */
 export async function recordGenerations(
-  api: Api,
+  api: ObjectApi,
   kit: KitFile,
   generations: readonly Generation[],
 ): Promise<string[]> {

@@ -4,7 +4,6 @@ import { expect, test } from 'vitest';
 import { createAuthority, issueLeaf, readAuthority } from '../pki/index.ts';
 import { wantedLeaves } from './names.ts';
 import { MAX_MEMBERS } from '../kubernetes/index.ts';
-import { graceMs } from './client-grace.ts';
 import { testKit } from './testing/kit.ts';
 
 test('OpenSSL and Node accept every name of every pod, including future pods', async () => {
@@ -21,10 +20,4 @@ test('OpenSSL and Node accept every name of every pod, including future pods', a
       }
     }
   }
-});
-
-test('clients get 30 seconds beyond the kubelets’ sync delay', () => {
-  const graceOf = (clientGraceSeconds: number) =>
-    graceMs(testKit({ clientGraceSeconds }), { clientGraceMs: 0 });
-  expect([90, 0, 200].map(graceOf)).toEqual([120_000, 0, 230_000]);
 });

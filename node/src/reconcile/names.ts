@@ -1,13 +1,7 @@
 // Object names and certificate specifications of a release.
 import { peerCommonName } from '../base/index.ts';
 import type { KitFile } from '../cluster-config/index.ts';
-import {
-  USUAL_TLS_KEYS,
-  claimOfPod,
-  peerNames,
-  serverNames,
-  type TlsKeys,
-} from '../kubernetes/index.ts';
+import { USUAL_TLS_KEYS, peerNames, serverNames, type TlsKeys } from '../kubernetes/index.ts';
 import type { WantedLeaf } from '../pki/index.ts';
 
 /** `server` is presented to clients, `peer` to other members, and `client` by users. */
@@ -45,20 +39,6 @@ export const authoritySecret = ({ name }: KitFile): string => `${name}-ca`;
 export const caCopySecret = ({ name }: KitFile): string => `${name}-ca-copy`;
 export const policyConfigMap = ({ name }: Named): string => `${name}-tls`;
 export const policyCopyConfigMap = ({ name }: KitFile): string => `${name}-tls-copy`;
-export const recordConfigMap = ({ name }: Named): string => `${name}-cluster`;
-export const kitConfigMap = ({ name }: KitFile): string => `${name}-config`;
-export const podName = ({ name }: Named, ordinal: number): string => `${name}-${ordinal}`;
-export const backupClaimName = ({ name }: KitFile): string => `${name}-backup`;
-export const claimName = ({ name }: Named, ordinal: number): string =>
-  claimOfPod(`${name}-${ordinal}`);
-
-/** The ordinal of the pod that a URL points to, or undefined if it is not one of ours. */
-export function ordinalOf({ name }: KitFile, url: string): number | undefined {
-  const host = URL.canParse(url) ? new URL(url).hostname : '';
-  const [first = ''] = host.split('.');
-  const number = first.startsWith(`${name}-`) ? first.slice(name.length + 1) : '';
-  return /^\d+$/.test(number) ? Number(number) : undefined;
-}
 
 export function wantedLeaves(kit: KitFile): Record<Role, WantedLeaf> {
   const lifetimeDays = kit.tls.certificateLifetimeDays;

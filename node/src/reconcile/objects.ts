@@ -6,16 +6,14 @@ import {
   STATEFUL_SETS,
   USUAL_TLS_KEYS,
   needsRestore,
-  configurationId,
   parseRecord,
   usedGeneration,
   type ConfigMap,
-  type KubernetesApi,
+  type ObjectApi,
   type KubernetesObject,
   type Secret,
   type StatefulSet,
 } from '../kubernetes/index.ts';
-import { parseKitFile } from '../cluster-config/kit-reader.ts';
 import { mergeRetirements } from '../server-flags/tls-policy.ts';
 import { parseAuthority } from './authority-state.ts';
 import { splitLinks, type StoredLeaf } from './certificates.ts';
@@ -23,22 +21,17 @@ import {
   authoritySecret,
   byRole,
   caCopySecret,
-  kitConfigMap,
   policyConfigMap,
   policyCopyConfigMap,
   probeSecret,
-  recordConfigMap,
   secretNames,
   sourceKeys,
   sourceNames,
 } from './names.ts';
+import { recordConfigMap } from '../kubernetes/object-names.ts';
 import { mergePolicies, parsePolicy, targetPolicy, writePolicy, type Policy } from './policy.ts';
 import type { Observed } from './step.ts';
 import { TRUST_KEY, oldCasOf, parseTrust, trustFrom, writeTrust, type Trust } from './trust.ts';
-
-export type Api = Pick<KubernetesApi, 'find' | 'create' | 'replace' | 'patch' | 'delete'>;
-
-export type ClientApi = Api & Pick<KubernetesApi, 'apply'>;
 
 export const WRITTEN_AT = 'binnacle.dev/written-at';
 export const GENERATION = 'binnacle.dev/certificate-generation';
@@ -47,7 +40,6 @@ export const SERIAL = 'binnacle.dev/trust-serial';
 export const REINSTATE = 'binnacle.dev/reinstate-ca';
 export const LINKS_KEY = 'links.crt';
 const POLICY_KEY = 'policy.json';
-const KIT_KEY = 'kit.json';
 
 export interface Snapshot {
   readonly observed: Observed;
@@ -58,31 +50,11 @@ export interface Snapshot {
   readonly secrets: ReadonlyMap<string, Secret | undefined>;
 }
 
-export async function newestKit(api: Api, mounted: KitFile): Promise<KitFile | undefined> {
-  return (await readConfiguration(api, mounted))?.kit;
-}
-
-/**
- * Reads the current configuration, if its ConfigMap exists. The mounted file can be a minute
- * behind.
- */
-export async function readConfiguration(
-  api: Api,
-  mounted: KitFile,
-): Promise<{ kit: KitFile; id: string } | undefined> {
-  const { namespace } = mounted;
-  const name = kitConfigMap(mounted);
-  const text = (await api.find(CONFIG_MAPS, { namespace, name }))?.data?.[KIT_KEY];
-  if (text === undefined) return undefined;
-  const kit = { ...parseKitFile(text, `ConfigMap ${name}, ${KIT_KEY}`), namespace };
-  return { kit, id: configurationId(text) };
-}
-
 /**
  * Reads the mounted Secrets before the objects that they are derived from, so that a plan is never
  * older than they are. If another run wrote one meanwhile, its resourceVersion has changed.
  */
-export async function observe(api: Api, kit: KitFile, now: Date): Promise<Snapshot> {
+export async function observe(api: ObjectApi, kit: KitFile, now: Date): Promise<Snapshot> {
   const { namespace } = kit;
   const secrets = new Map<string, Secret | undefined>();
   const read = (names: readonly string[]) =>
@@ -164,7 +136,7 @@ export function issuerSecrets(kit: KitFile): string[] {
   ];
 }
 
-async function readTrustBundle(api: Api, { namespace, tls }: KitFile): Promise<string> {
+async function readTrustBundle(api: ObjectApi, { namespace, tls }: KitFile): Promise<string> {
   if (tls.trustBundle === undefined) return '';
   const { kind, name, key } = tls.trustBundle;
   if (kind === 'ConfigMap')
@@ -172,7 +144,10 @@ async function readTrustBundle(api: Api, { namespace, tls }: KitFile): Promise<s
   return textsOf(await api.find(SECRETS, { namespace, name }))[key] ?? '';
 }
 
-export async function readPolicyMaps(api: Api, kit: KitFile): Promise<Snapshot['policyMaps']> {
+export async function readPolicyMaps(
+  api: ObjectApi,
+  kit: KitFile,
+): Promise<Snapshot['policyMaps']> {
   const maps = new Map<string, ConfigMap | undefined>();
   const read = async (name: string) =>
     maps.set(name, await api.find(CONFIG_MAPS, { namespace: kit.namespace, name }));

@@ -1,6 +1,11 @@
 // Queries what each member has loaded, and prompts kubelets to refresh mounted Secrets.
 import { messageOf } from '../base/index.ts';
 import type { KitFile } from '../cluster-config/index.ts';
+import { callUrl, successText } from '../peer/route-client.ts';
+import { PROBE_ROUTES } from '../wire/probe-routes.ts';
+import type { Route } from '../wire/route.ts';
+import { parseReport, type MemberReport, type Reports } from './gates.ts';
+import { podName } from '../kubernetes/object-names.ts';
 import {
   PODS,
   PROBE_PORT,
@@ -10,13 +15,8 @@ import {
   probeUrl,
   type ObjectName,
   type Pod,
+  type ObjectApi,
 } from '../kubernetes/index.ts';
-import { callUrl, successText } from '../peer/route-client.ts';
-import { PROBE_ROUTES } from '../wire/probe-routes.ts';
-import type { Route } from '../wire/route.ts';
-import { parseReport, type MemberReport, type Reports } from './gates.ts';
-import { podName } from './names.ts';
-import type { Api } from './objects.ts';
 
 const PROBE_TIMEOUT_MS = 3000;
 /**
@@ -42,7 +42,7 @@ export async function getProbe(address: string, route: Route): Promise<string> {
 
 /** Queries all pods. Uses pod IPs from the API, because DNS can be stale after a restart. */
 export async function queryAll(
-  api: Api,
+  api: ObjectApi,
   kit: KitFile,
   replicas: number,
   query: QueryMember,
@@ -85,7 +85,7 @@ function phaseText({ status }: Pod): string {
  * recreated. If admission denies the update, the kubelet syncs the pod within 90 seconds.
  */
 export async function refresh(
-  api: Api,
+  api: ObjectApi,
   { namespace }: ObjectName,
   pods: readonly string[],
   now: Date,
@@ -106,7 +106,7 @@ export async function refresh(
  * The StatefulSet controller backs off when it cannot create a pod, and watches neither claims nor
  * quotas.
  */
-export async function wakeController(api: Api, kit: ObjectName, now: Date): Promise<void> {
+export async function wakeController(api: ObjectApi, kit: ObjectName, now: Date): Promise<void> {
   const annotations = { [REFRESH]: now.toISOString() };
   await api.patch(STATEFUL_SETS, kit, 'merge', { metadata: { annotations } });
 }

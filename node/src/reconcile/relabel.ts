@@ -2,6 +2,8 @@
 // Objects that the reconciler may not update get them when their owner next writes them.
 import { isDeepStrictEqual } from 'node:util';
 import type { KitFile } from '../cluster-config/index.ts';
+import { backupClaimName } from '../kubernetes/object-names.ts';
+import * as names from './names.ts';
 import {
   CONFIG_MAPS,
   LEASES,
@@ -11,12 +13,11 @@ import {
   statusConfigMap,
   type KubernetesObject,
   type Resource,
+  type ObjectApi,
 } from '../kubernetes/index.ts';
-import * as names from './names.ts';
-import type { Api } from './objects.ts';
 
 /** @throws KubernetesError */
-export async function relabel(api: Api, kit: KitFile): Promise<void> {
+export async function relabel(api: ObjectApi, kit: KitFile): Promise<void> {
   if (kit.common === undefined) return;
   const update = async (of: Resource<KubernetesObject>, name: string) => {
     const found = await api.find(of, { namespace: kit.namespace, name });
@@ -30,12 +31,12 @@ export async function relabel(api: Api, kit: KitFile): Promise<void> {
     update(CONFIG_MAPS, names.policyCopyConfigMap(kit)),
     update(CONFIG_MAPS, statusConfigMap(kit.name)),
     update(LEASES, `${kit.name}-reconciler`),
-    ...(kit.backup?.claim ? [update(CLAIMS, names.backupClaimName(kit))] : []),
+    ...(kit.backup?.claim ? [update(CLAIMS, backupClaimName(kit))] : []),
   ]);
 }
 
 export async function updateMetadata(
-  api: Api,
+  api: ObjectApi,
   kit: KitFile,
   of: Resource<KubernetesObject>,
   object: KubernetesObject,

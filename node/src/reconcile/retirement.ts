@@ -4,12 +4,6 @@ import { fingerprintOf } from '../pki/index.ts';
 import { endMs } from '../platform/x509/path.ts';
 import { CA_ORGANIZATION } from './authority-state.ts';
 import { hasCa, idOf } from './certificates.ts';
-import { restartNotice } from './certificate-report.ts';
-import { keepsOldClients } from './links.ts';
-import { ROLES, policyConfigMap } from './names.ts';
-import { REINSTATE } from './objects.ts';
-import type { Action, PlanInput, Step } from './step.ts';
-import { marksOf, oldCasOf, type Signer } from './trust.ts';
 import {
   afterGrace,
   finalCas,
@@ -17,8 +11,14 @@ import {
   namesOf,
   recorded,
   sidesOf,
+  restartNotice,
   type Rotation,
 } from './rotation-state.ts';
+import { keepsOldClients } from './links.ts';
+import { ROLES, policyConfigMap } from './names.ts';
+import { REINSTATE } from './objects.ts';
+import type { Action, PlanInput, Step } from './step.ts';
+import { marksOf, oldCasOf, type Signer } from './trust.ts';
 
 /** Nobody watches an automatic rotation, so it also waits for clients that connect only daily. */
 const AUTOMATIC_IDLE_MINUTES = 25 * 60;

@@ -63,3 +63,12 @@ export function afterGrace({ observed, clientGraceMs }: PlanInput): Date {
   const written = ROLES.map((role) => observed.leaves[role]?.writtenAt?.getTime() ?? 0);
   return new Date(Math.max(...written) + clientGraceMs);
 }
+
+const READ_ONCE =
+  "applications that read ca.crt only at startup, such as kube-apiserver and other users of etcd's Go client,";
+
+/** Tells the operator to restart applications, for a new CA that the old one cannot sign. */
+export const restartNotice = (switchAt: Date | undefined): string =>
+  switchAt === undefined
+    ? `the old CA has not signed the new one, so ${READ_ONCE} cannot reconnect if they started before this rotation; restart them now`
+    : `the old CA cannot sign the new one, so ${READ_ONCE} must restart before ${switchAt.toISOString()}`;

@@ -10,7 +10,15 @@ import type { X509Certificate } from 'node:crypto';
 import { rotationKindText } from '../kubernetes/index.ts';
 import { bundleOf } from '../pki/index.ts';
 import { hasCa, newestCopies } from './certificates.ts';
-import { restartNotice } from './certificate-report.ts';
+import {
+  afterGrace,
+  finalCas,
+  recorded,
+  sidesOf,
+  trustGate,
+  restartNotice,
+  type Rotation,
+} from './rotation-state.ts';
 import { anchorsOf, chainsTo, keyMatches, neededFor } from './checks.ts';
 import type { Offer } from './issuers/offer.ts';
 import { keepsOldClients, linksFrom, planLink } from './links.ts';
@@ -19,14 +27,6 @@ import { awaitSharedBundle } from './shared-bundle.ts';
 import type { PlanInput, Step } from './step.ts';
 import { areActive, isRetired, signerOf, type Signer } from './trust.ts';
 import { idleMinutesOf, planRemoval, planRetired, planReturn } from './retirement.ts';
-import {
-  afterGrace,
-  finalCas,
-  recorded,
-  sidesOf,
-  trustGate,
-  type Rotation,
-} from './rotation-state.ts';
 
 /** Returns undefined if the Secrets contain exactly what the issuer offers. */
 export function planRotation(input: PlanInput, offer: Offer, isInUse: boolean): Step | undefined {

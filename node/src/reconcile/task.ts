@@ -1,8 +1,13 @@
 // A task brings one part of the cluster to its configuration, one step at a time. It never waits:
 // it reports what it is waiting for, and is called again.
 import type { KitFile } from '../cluster-config/index.ts';
-import type { ConditionReason, EventText, KubernetesApi, Notices } from '../kubernetes/index.ts';
-import type { ClientApi } from './objects.ts';
+import type {
+  ConditionReason,
+  EventText,
+  KubernetesApi,
+  Notices,
+  ApplyingApi,
+} from '../kubernetes/index.ts';
 import type { QueryClientPort } from './client-names.ts';
 import type { QueryMember } from './pods.ts';
 import type { QueryPod } from './volumes/observe.ts';
@@ -15,7 +20,7 @@ export interface TaskOptions {
 }
 
 export interface TaskDeps {
-  readonly api: ClientApi & Pick<KubernetesApi, 'list'>;
+  readonly api: ApplyingApi & Pick<KubernetesApi, 'list'>;
   readonly query: QueryMember;
   /** Without it, outdated clients are reported without their names. */
   readonly queryClientPort?: QueryClientPort;

@@ -3,6 +3,12 @@
 // after a rollback, the reconciler adds a copy of that Certificate with the right name.
 import { isDeepStrictEqual } from 'node:util';
 import type { KitFile } from '../../cluster-config/index.ts';
+import type { Pair, WantedLeaf } from '../../pki/index.ts';
+import { requestReissue } from '../act.ts';
+import { commonNameOf, leafFingerprint } from '../certificates.ts';
+import { anchorsOf, chainsTo } from '../checks.ts';
+import { issuedAtMs, newestIssued, nextCas } from '../issuers/cert-manager.ts';
+import { observe, storedLeaf } from '../objects.ts';
 import {
   CERTIFICATES,
   SECRETS,
@@ -11,13 +17,8 @@ import {
   reissuedSecretName,
   runTimeMetadata,
   type KitClient,
+  type ApplyingApi,
 } from '../../kubernetes/index.ts';
-import type { Pair, WantedLeaf } from '../../pki/index.ts';
-import { requestReissue } from '../act.ts';
-import { commonNameOf, leafFingerprint } from '../certificates.ts';
-import { anchorsOf, chainsTo } from '../checks.ts';
-import { issuedAtMs, newestIssued, nextCas } from '../issuers/cert-manager.ts';
-import { observe, storedLeaf, type ClientApi } from '../objects.ts';
 import type { Declaration } from './accounts.ts';
 import {
   ClientProblem,
@@ -31,7 +32,11 @@ const ADVICE = 'Check "kubectl describe certificates"';
 
 type Request = Omit<ContentsInput, 'request'>;
 
-export async function declarationOf(api: ClientApi, kit: KitFile, now: Date): Promise<Declaration> {
+export async function declarationOf(
+  api: ApplyingApi,
+  kit: KitFile,
+  now: Date,
+): Promise<Declaration> {
   const { clients = [], namespace, tls } = kit;
   if (tls.certManager === undefined || tls.mode !== 'mutual') return { clients };
   const secrets = await Promise.all(
@@ -48,7 +53,7 @@ export async function declarationOf(api: ClientApi, kit: KitFile, now: Date): Pr
 
 /** Keeps `held` until cert-manager has issued a certificate that the members accept. */
 export async function requestCertificate(
-  api: ClientApi,
+  api: ApplyingApi,
   request: Request,
   held: Pair | undefined,
   wanted: WantedLeaf,
@@ -95,7 +100,7 @@ export async function requestCertificate(
 
 /** @returns the name of the Secret that cert-manager issues for the user */
 async function ensureCertificate(
-  api: ClientApi,
+  api: ApplyingApi,
   kit: KitFile,
   client: KitClient,
   user: string,

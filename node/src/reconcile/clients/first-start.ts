@@ -1,14 +1,15 @@
 // Closes a cluster with declared clients before its members start, so that nobody has access until
 // the first pass has enabled authentication.
 import type { KitFile } from '../../cluster-config/index.ts';
+import { commonNameOf } from '../certificates.ts';
+import type { Snapshot } from '../objects.ts';
 import {
   CLIENT_STATE_FILE,
   awaitingFirstPass,
   parseClientState,
   writeClientState,
+  type ObjectApi,
 } from '../../kubernetes/index.ts';
-import { commonNameOf } from '../certificates.ts';
-import type { Api, Snapshot } from '../objects.ts';
 import { ensureLogin, ensureSeed } from './passwords.ts';
 
 /**
@@ -16,7 +17,7 @@ import { ensureLogin, ensureSeed } from './passwords.ts';
  * @returns the entries to add to the policy's ConfigMaps
  */
 export async function closeUntilFirstPass(
-  api: Api,
+  api: ObjectApi,
   kit: KitFile,
   { policyMaps, observed }: Snapshot,
 ): Promise<Record<string, string>> {

@@ -4,6 +4,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { isEtcdError, messageOf } from '../../base/index.ts';
 import type { ClientOptions } from '../../client/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
+import { commonNameOf, type StoredLeaf } from '../certificates.ts';
+import { kitConfigMap, recordConfigMap } from '../../kubernetes/object-names.ts';
+import { isPlaceholder, observe, readPolicyMaps } from '../objects.ts';
+import { newestKit } from '../configuration.ts';
 import {
   CLIENT_STATE_FILE,
   CONFIG_MAPS,
@@ -16,10 +20,8 @@ import {
   writeClientState,
   type ClientState,
   type ConfigMap,
+  type ApplyingApi,
 } from '../../kubernetes/index.ts';
-import { commonNameOf, type StoredLeaf } from '../certificates.ts';
-import { kitConfigMap, recordConfigMap } from '../names.ts';
-import { isPlaceholder, newestKit, observe, readPolicyMaps, type ClientApi } from '../objects.ts';
 import type { Policy } from '../policy.ts';
 import { graceMs } from '../client-grace.ts';
 import type { TaskDeps, TaskOptions } from '../task.ts';
@@ -33,7 +35,7 @@ import { writeSecrets, type SecretsResult } from './secrets.ts';
 import { ROOT } from './store.ts';
 
 export interface ClientWorld extends Pick<TaskDeps, 'now' | 'print' | 'emitEvent'> {
-  readonly api: ClientApi;
+  readonly api: ApplyingApi;
   readonly query?: TaskDeps['query'];
   /** Replaces the address of the client Service. */
   readonly endpoint?: string;

@@ -2,9 +2,9 @@
 // the cluster's own jobs and tools use without mutual TLS.
 import { randomBytes } from 'node:crypto';
 import type { KitFile } from '../../cluster-config/index.ts';
-import { SECRETS, isKubernetesError, type Secret } from '../../kubernetes/index.ts';
 import { base64, metadataOf } from '../act.ts';
-import { WRITTEN_AT, textsOf, writtenAt, type Api } from '../objects.ts';
+import { WRITTEN_AT, textsOf, writtenAt } from '../objects.ts';
+import { SECRETS, isKubernetesError, type Secret, type ObjectApi } from '../../kubernetes/index.ts';
 import { passwordOf } from './accounts.ts';
 import { ROOT } from './store.ts';
 
@@ -19,7 +19,7 @@ export const seedSecret = ({ name }: KitFile): string => `${name}-clients`;
 export const loginSecret = ({ name }: KitFile): string => `${name}-login`;
 
 /** Without clients, the reconciler has no access to the Secret and publishes no password. */
-export async function ensureSeed(api: Api, kit: KitFile): Promise<string> {
+export async function ensureSeed(api: ObjectApi, kit: KitFile): Promise<string> {
   const fresh = randomBytes(32).toString('hex');
   if (kit.clients === undefined) return fresh;
   const { seed = '' } = textsOf(await ensureSecret(api, kit, seedSecret(kit), { seed: fresh }, {}));
@@ -34,7 +34,7 @@ export async function ensureSeed(api: Api, kit: KitFile): Promise<string> {
  * @param runningAt the current time, or undefined if no pod can have started yet
  */
 export async function ensureLogin(
-  api: Api,
+  api: ObjectApi,
   kit: KitFile,
   seed: string,
   runningAt: Date | undefined,
@@ -62,7 +62,7 @@ export function loginIn(secret: Secret): Omit<StoredLogin, 'writtenAt'> {
 }
 
 async function ensureSecret(
-  api: Api,
+  api: ObjectApi,
   kit: KitFile,
   name: string,
   texts: Readonly<Record<string, string>>,

@@ -2,6 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
+import { base64, annotated } from '../act.ts';
+import { WRITTEN_AT, observe, textsOf, writtenAt } from '../objects.ts';
 import {
   RBAC_ROLES,
   SECRETS,
@@ -11,9 +13,9 @@ import {
   type KitClient,
   type ObjectName,
   type Secret,
+  type ObjectApi,
+  type ApplyingApi,
 } from '../../kubernetes/index.ts';
-import { base64, annotated } from '../act.ts';
-import { WRITTEN_AT, observe, textsOf, writtenAt, type Api, type ClientApi } from '../objects.ts';
 import { queryAll, type QueryMember } from '../pods.ts';
 import { updateMetadata } from '../relabel.ts';
 import { problemText, type Problem } from './accounts.ts';
@@ -32,7 +34,7 @@ export interface SecretsResult {
 
 /** @throws KubernetesError if the API server is unavailable, or another run wrote a Secret first */
 export async function writeSecrets(
-  { api, query }: { readonly api: ClientApi; readonly query?: QueryMember },
+  { api, query }: { readonly api: ApplyingApi; readonly query?: QueryMember },
   kit: KitFile,
   targets: readonly SecretTarget[],
   now: Date,
@@ -99,7 +101,11 @@ const placeOf = (kit: KitFile, { namespace, secret }: KitClient): ObjectName => 
 const ownerOf = (kit: KitFile, client: KitClient): string =>
   `${kit.namespace}/${kit.name}/${client.name}`;
 
-async function ownSecret(api: Api, kit: KitFile, client: KitClient): Promise<Secret | undefined> {
+async function ownSecret(
+  api: ObjectApi,
+  kit: KitFile,
+  client: KitClient,
+): Promise<Secret | undefined> {
   const place = placeOf(kit, client);
   const secret = await api.find(SECRETS, place);
   if (secret === undefined || secret.metadata.annotations?.[OWNER] === ownerOf(kit, client))
@@ -110,7 +116,7 @@ async function ownSecret(api: Api, kit: KitFile, client: KitClient): Promise<Sec
 }
 
 async function save(
-  api: ClientApi,
+  api: ApplyingApi,
   kit: KitFile,
   client: KitClient,
   before: Secret | undefined,

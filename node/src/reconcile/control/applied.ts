@@ -1,6 +1,7 @@
 // The StatefulSet annotation that `kubectl wait` waits for. It names the deployment that is applied,
 // so it cannot be mistaken for a later one. See docs/design/kubernetes.md#waiting-with-kubectl.
 import type { KitFile } from '../../cluster-config/index.ts';
+import { kitConfigMap } from '../../kubernetes/object-names.ts';
 import {
   CONFIG_MAPS,
   STATEFUL_SETS,
@@ -10,9 +11,8 @@ import {
   type KubernetesObject,
   type ReconcilerStatus,
   type StatefulSet,
+  type ObjectApi,
 } from '../../kubernetes/index.ts';
-import { kitConfigMap } from '../names.ts';
-import type { Api } from '../objects.ts';
 
 export const APPLIED = 'binnacle.dev/applied';
 
@@ -23,7 +23,7 @@ export interface Deployed {
 }
 
 /** Undefined while a deployment has written only one of the two objects. */
-export async function readDeployed(api: Api, kit: KitFile): Promise<Deployed | undefined> {
+export async function readDeployed(api: ObjectApi, kit: KitFile): Promise<Deployed | undefined> {
   const { namespace, name } = kit;
   const config = await api.find(CONFIG_MAPS, { namespace, name: kitConfigMap(kit) });
   const set = await api.find(STATEFUL_SETS, { namespace, name });
@@ -35,7 +35,7 @@ const checksumOf = ({ metadata }: KubernetesObject) => metadata.annotations?.[TE
 
 /** @param status its `observedRequest` must be 0 until every task has checked this deployment */
 export async function markApplied(
-  api: Api,
+  api: ObjectApi,
   { namespace, name }: KitFile,
   { set, version }: Deployed,
   { conditions, observedRequest }: ReconcilerStatus,

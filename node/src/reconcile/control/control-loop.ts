@@ -8,8 +8,8 @@ import {
   type KubernetesApi,
   type ReconcilerStatus,
 } from '../../kubernetes/index.ts';
-import { kitConfigMap } from '../names.ts';
-import { readConfiguration } from '../objects.ts';
+import { kitConfigMap } from '../../kubernetes/object-names.ts';
+import { readConfiguration } from '../configuration.ts';
 import type { Task, TaskDeps, TaskOptions } from '../task.ts';
 import { relabel } from '../relabel.ts';
 import { markApplied, readDeployed } from './applied.ts';

@@ -9,7 +9,7 @@ import {
   type Lease,
 } from '../../kubernetes/index.ts';
 import { realClock } from '../../platform/index.ts';
-import { newestKit } from '../objects.ts';
+import { newestKit } from '../configuration.ts';
 import { ownedMetadata } from './status-store.ts';
 import { sleepUnlessAborted } from './wakeup.ts';
 

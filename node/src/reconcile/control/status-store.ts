@@ -2,6 +2,10 @@
 // request for a new check.
 import { z } from 'zod';
 import type { KitFile } from '../../cluster-config/index.ts';
+import { jsonRecordIn } from '../../platform/json-record.ts';
+import { metadataOf } from '../act.ts';
+import { kitConfigMap } from '../../kubernetes/object-names.ts';
+import { newestKit } from '../configuration.ts';
 import {
   CONFIG_MAPS,
   STATUS_KEY,
@@ -9,11 +13,8 @@ import {
   statusConfigMap,
   type ObjectMeta,
   type ReconcilerStatus,
+  type ObjectApi,
 } from '../../kubernetes/index.ts';
-import { jsonRecordIn } from '../../platform/json-record.ts';
-import { metadataOf } from '../act.ts';
-import { kitConfigMap } from '../names.ts';
-import { newestKit, type Api } from '../objects.ts';
 
 const REQUEST_KEY = 'request.json';
 
@@ -29,7 +30,7 @@ export interface StoredStatus {
   write(change: { status: ReconcilerStatus } | { request: Request }): Promise<void>;
 }
 
-export async function readStatus(api: Api, kit: KitFile): Promise<StoredStatus> {
+export async function readStatus(api: ObjectApi, kit: KitFile): Promise<StoredStatus> {
   const name = statusConfigMap(kit.name);
   const found = await api.find(CONFIG_MAPS, { namespace: kit.namespace, name });
   return {
@@ -48,7 +49,11 @@ export async function readStatus(api: Api, kit: KitFile): Promise<StoredStatus> 
 }
 
 /** The metadata of an object that Kubernetes deletes together with the configuration. */
-export async function ownedMetadata(api: Api, kit: KitFile, name: string): Promise<ObjectMeta> {
+export async function ownedMetadata(
+  api: ObjectApi,
+  kit: KitFile,
+  name: string,
+): Promise<ObjectMeta> {
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: kitConfigMap(kit) };
   const found = await api.find(CONFIG_MAPS, { namespace: kit.namespace, name: owner.name });
   const ownerReferences = found ? [{ ...owner, uid: found.metadata.uid }] : [];

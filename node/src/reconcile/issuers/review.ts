@@ -2,13 +2,13 @@
 // A renewal is rejected only for a flaw that the certificate in use does not have, so that no
 // certificate expires over a flaw that the cluster already lives with.
 import type { KitFile } from '../../cluster-config/index.ts';
-import { PODS, SPARE_ORDINAL } from '../../kubernetes/index.ts';
 import { bundleOf } from '../../pki/index.ts';
 import { endMs, expiresSoon } from '../../platform/x509/path.ts';
 import { newestCopies, readableCertificates, type StoredLeaf } from '../certificates.ts';
 import { keyMatches, neededFor, problemOf } from '../checks.ts';
-import { ROLES, podName, secretNames, sourceNames, type Role } from '../names.ts';
-import { type Api } from '../objects.ts';
+import { ROLES, secretNames, sourceNames, type Role } from '../names.ts';
+import { podName } from '../../kubernetes/object-names.ts';
+import { PODS, SPARE_ORDINAL, type ObjectApi } from '../../kubernetes/index.ts';
 import type { Observed, Rejection } from '../step.ts';
 import { clientUserRemarks } from './client-user.ts';
 import { flawsOf, flawsText, requiredLeaf, type Cluster, type Flaw } from './flaws.ts';
@@ -45,7 +45,7 @@ const MINOR_CONSEQUENCE =
   'The members work, but a job or client that depends on this cannot connect';
 
 export async function reviewCertificates(
-  api: Api,
+  api: ObjectApi,
   kit: KitFile,
   observed: Observed,
   now: Date,
@@ -62,7 +62,11 @@ export async function reviewCertificates(
   };
 }
 
-async function otherPodsOf(api: Api, kit: KitFile, { replicas }: Observed): Promise<number[]> {
+async function otherPodsOf(
+  api: ObjectApi,
+  kit: KitFile,
+  { replicas }: Observed,
+): Promise<number[]> {
   const ordinals = Array.from({ length: replicas }, (_, ordinal) => ordinal).slice(kit.members);
   const place = { namespace: kit.namespace, name: podName(kit, SPARE_ORDINAL) };
   const spare = await api.find(PODS, place);

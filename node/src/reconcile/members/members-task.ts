@@ -6,7 +6,7 @@ import {
   PERSISTENT_VOLUME_CLAIMS,
   createProgressSecret,
 } from '../../kubernetes/index.ts';
-import { claimName } from '../names.ts';
+import { claimName } from '../../kubernetes/object-names.ts';
 import {
   WaitTimer,
   deferred,

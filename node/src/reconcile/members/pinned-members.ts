@@ -11,7 +11,7 @@ import {
   type Pod,
   type StatefulSet,
 } from '../../kubernetes/index.ts';
-import { claimName } from '../names.ts';
+import { claimName } from '../../kubernetes/object-names.ts';
 import type { TaskDeps } from '../task.ts';
 
 /**

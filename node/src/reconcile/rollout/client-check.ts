@@ -4,6 +4,9 @@ import { isIPv6 } from 'node:net';
 import { isEtcdError, messageOf } from '../../base/index.ts';
 import { Client, op, type ClientOptions } from '../../client/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
+import { loginIn, loginSecret } from '../clients/passwords.ts';
+import { usesPasswords } from '../clients/secret-contents.ts';
+import { observe, textsOf } from '../objects.ts';
 import {
   CLIENT_PORT,
   SECRETS,
@@ -11,10 +14,8 @@ import {
   shortServiceHost,
   type KitClient,
   type KitPermission,
+  type ObjectApi,
 } from '../../kubernetes/index.ts';
-import { loginIn, loginSecret } from '../clients/passwords.ts';
-import { usesPasswords } from '../clients/secret-contents.ts';
-import { observe, textsOf, type Api } from '../objects.ts';
 
 const TIMEOUT_MS = 3_000;
 /** Each has a connection of its own, and the reconciler has little memory. */
@@ -42,7 +43,7 @@ interface Caller extends Omit<ClientOptions, 'endpoints'> {
   readonly permissions: readonly KitPermission[];
 }
 
-export function clientCheck(api: Api, now: () => Date, port = CLIENT_PORT): CheckClients {
+export function clientCheck(api: ObjectApi, now: () => Date, port = CLIENT_PORT): CheckClients {
   return async (kit, address) => {
     const host = isIPv6(address) ? `[${address}]` : address;
     const callers = await callersOf(api, kit, now());
@@ -78,7 +79,7 @@ async function tryAs(
 }
 
 /** The release's own credentials, and those of each declared client whose Secret has some. */
-async function callersOf(api: Api, kit: KitFile, now: Date): Promise<Caller[]> {
+async function callersOf(api: ObjectApi, kit: KitFile, now: Date): Promise<Caller[]> {
   const { policy, leaves } = (await observe(api, kit, now)).observed;
   if (policy === undefined) return [];
   const tlsWith = (ca = '', certificate?: string, key?: string) => {

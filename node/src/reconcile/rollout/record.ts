@@ -1,9 +1,13 @@
 // What a rollout must remember across restarts of the reconciler, in two annotations of the
 // StatefulSet. Each names its revision, so a newer template starts without either.
 import { z } from 'zod';
-import { STATEFUL_SETS, type ObjectName, type StatefulSet } from '../../kubernetes/index.ts';
 import { jsonRecordIn } from '../../platform/json-record.ts';
-import type { Api } from '../objects.ts';
+import {
+  STATEFUL_SETS,
+  type ObjectName,
+  type StatefulSet,
+  type ObjectApi,
+} from '../../kubernetes/index.ts';
 
 const PROOF = 'binnacle.dev/rollout-proof';
 /** The operator removes it to try the same template again. */
@@ -61,7 +65,7 @@ export const newProofRecord = ({ status }: StatefulSet): ProofRecord => ({
  * @throws KubernetesError (Conflict) if it has changed since `set` was read
  */
 export async function writeRecords(
-  api: Api,
+  api: ObjectApi,
   name: ObjectName,
   { metadata }: StatefulSet,
   { proof, failed }: Records,

@@ -7,8 +7,8 @@ import {
   type ObjectName,
   type PatchKind,
   type Resource,
+  type ObjectApi,
 } from '../../kubernetes/index.ts';
-import type { Api } from '../objects.ts';
 
 export class Crash extends Error {}
 
@@ -19,7 +19,7 @@ export interface Asked {
   readonly name: string;
 }
 
-export class MemoryApi implements Api {
+export class MemoryApi implements ObjectApi {
   readonly asked: Asked[] = [];
   /** Called after each write. */
   onWrite: () => void = () => {};

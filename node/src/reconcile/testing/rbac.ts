@@ -3,16 +3,18 @@
 import type { KitFile } from '../../cluster-config/index.ts';
 import {
   authoritySecret,
-  backupClaimName,
   caCopySecret,
+  policyConfigMap,
+  policyCopyConfigMap,
+  secretNames,
+} from '../names.ts';
+import {
+  backupClaimName,
   claimName,
   kitConfigMap,
   podName,
-  policyConfigMap,
-  policyCopyConfigMap,
   recordConfigMap,
-  secretNames,
-} from '../names.ts';
+} from '../../kubernetes/object-names.ts';
 import { issuerSecrets } from '../objects.ts';
 import type { Asked } from './memory-api.ts';
 import { LEASES, SPARE_ORDINAL, fallbackJobName, trialPodName } from '../../kubernetes/index.ts';

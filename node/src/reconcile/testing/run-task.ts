@@ -1,13 +1,13 @@
 // Steps one task on a simulated clock, as `binnacle reconcile` does on the real one.
 import type { KitFile } from '../../cluster-config/index.ts';
-import { isKubernetesError } from '../../kubernetes/index.ts';
-import { newestKit, type Api } from '../objects.ts';
+import { newestKit } from '../configuration.ts';
+import { isKubernetesError, type ObjectApi } from '../../kubernetes/index.ts';
 import { ReconcileError, acted, type Outcome, type Task } from '../task.ts';
 
 const MAX_CHANGES = 500;
 
 interface World {
-  readonly api: Api;
+  readonly api: ObjectApi;
   readonly sleep: (milliseconds: number) => Promise<void>;
   readonly print: (line: string) => void;
 }

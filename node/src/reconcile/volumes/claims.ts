@@ -13,7 +13,7 @@ import {
   type PersistentVolumeClaim as Claim,
   type StatefulSet,
 } from '../../kubernetes/index.ts';
-import { claimName } from '../names.ts';
+import { claimName } from '../../kubernetes/object-names.ts';
 import type { ClusterState } from './observe.ts';
 
 /** storage.class when the claim was created. The API server replaces an empty one in the spec. */

@@ -1,6 +1,7 @@
 // Expands the members' claims to storage.size. The StatefulSet's claim template is immutable, so a
 // claim that it creates later has to be expanded too.
 import type { KitFile } from '../../cluster-config/index.ts';
+import { backupClaimName, claimName } from '../../kubernetes/object-names.ts';
 import {
   MAX_MEMBERS,
   PERSISTENT_VOLUME_CLAIMS,
@@ -9,9 +10,8 @@ import {
   parseQuantity,
   runTimeMetadata,
   type PersistentVolumeClaim,
+  type ObjectApi,
 } from '../../kubernetes/index.ts';
-import { backupClaimName, claimName } from '../names.ts';
-import type { Api } from '../objects.ts';
 import type { TaskDeps } from '../task.ts';
 import { isOutdated, sizeOf } from './claims.ts';
 
@@ -49,7 +49,7 @@ const emptyResult = (): VolumeResult => ({
   expanding: [],
 });
 
-export async function growVolumes(api: Api, kit: KitFile): Promise<VolumeResult> {
+export async function growVolumes(api: ObjectApi, kit: KitFile): Promise<VolumeResult> {
   const { size } = kit.storage;
   const { claims, unbound } = await claimsOf(api, kit, parseQuantity(size) ?? 0);
   const result: VolumeResult = { ...emptyResult(), unbound };
@@ -85,7 +85,7 @@ export async function reportGrowth(
 }
 
 /** Under Helm the claim is not part of the release, because a rollback would try to shrink it. */
-export async function growBackupVolume(api: Api, kit: KitFile): Promise<VolumeResult> {
+export async function growBackupVolume(api: ObjectApi, kit: KitFile): Promise<VolumeResult> {
   const result = emptyResult();
   if (kit.backup?.claim === undefined) return result;
   const { size, storageClass } = kit.backup.claim;
@@ -115,7 +115,7 @@ export async function growBackupVolume(api: Api, kit: KitFile): Promise<VolumeRe
 }
 
 async function resize(
-  api: Api,
+  api: ObjectApi,
   kit: KitFile,
   claims: readonly Claim[],
   { key, size }: WantedSize,
@@ -140,7 +140,7 @@ async function resize(
     );
 }
 
-async function claimsOf(api: Api, kit: KitFile, wanted: number) {
+async function claimsOf(api: ObjectApi, kit: KitFile, wanted: number) {
   const names = Array.from({ length: MAX_MEMBERS }, (_, i) => claimName(kit, i));
   const found = await Promise.all(
     names.map((name) => api.find(PERSISTENT_VOLUME_CLAIMS, { namespace: kit.namespace, name })),
@@ -156,7 +156,7 @@ function isBound(claim: PersistentVolumeClaim | undefined): claim is Claim {
 }
 
 /** How many claims to wait for: all replicas if the template is too small, otherwise 0. */
-async function replicasToGrow(api: Api, kit: KitFile, wanted: number): Promise<number> {
+async function replicasToGrow(api: ObjectApi, kit: KitFile, wanted: number): Promise<number> {
   // Claims from the template are replaced, not expanded.
   if (kit.storage.generation > 1) return 0;
   const { namespace, name } = kit;
@@ -170,7 +170,7 @@ async function replicasToGrow(api: Api, kit: KitFile, wanted: number): Promise<n
  * Returns the error instead of throwing it, because one claim must not block the others.
  */
 async function grow(
-  api: Api,
+  api: ObjectApi,
   kit: KitFile,
   claim: Claim,
   storage: string,

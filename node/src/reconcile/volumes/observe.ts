@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { formatId } from '../../base/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
+import { claimName, podName, recordConfigMap } from '../../kubernetes/object-names.ts';
 import {
   CONFIG_MAPS,
   PERSISTENT_VOLUME_CLAIMS,
@@ -20,9 +21,8 @@ import {
   type Pod,
   type PodReport,
   type StatefulSet,
+  type ObjectApi,
 } from '../../kubernetes/index.ts';
-import { claimName, podName, recordConfigMap } from '../names.ts';
-import type { Api } from '../objects.ts';
 import { getProbe, queryPod } from '../pods.ts';
 import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
 
@@ -90,7 +90,7 @@ export const queryPodOverHttp: QueryPod = async (address) =>
  * @returns undefined if there is no StatefulSet
  */
 export async function observeCluster<Kit extends ObjectName>(
-  api: Api,
+  api: ObjectApi,
   kit: Kit,
   query: QueryPod,
 ): Promise<Observed<Kit> | undefined> {
@@ -133,7 +133,10 @@ export async function observeCluster<Kit extends ObjectName>(
 const epochOf = (record: ClusterRecord): string =>
   `${formatId(record.clusterId)}/${newestGeneration(record)}`;
 
-export async function readRecord(api: Api, kit: ObjectName): Promise<ClusterRecord | undefined> {
+export async function readRecord(
+  api: ObjectApi,
+  kit: ObjectName,
+): Promise<ClusterRecord | undefined> {
   const place = { namespace: kit.namespace, name: recordConfigMap(kit) };
   const found = await api.find(CONFIG_MAPS, place);
   try {

@@ -10,7 +10,7 @@ import {
   type PodTemplate,
   type StatefulSet,
 } from '../../kubernetes/index.ts';
-import { claimName, podName } from '../names.ts';
+import { claimName, podName } from '../../kubernetes/object-names.ts';
 import type { ClusterState, Slot } from './observe.ts';
 
 const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';

@@ -1,5 +1,7 @@
 // Performs one write of a volume replacement. Each is conditional on the object that the plan saw,
 // so a reconciler that acts on an outdated view gets a conflict.
+import { assertUnchanged } from '../fence.ts';
+import { claimName } from '../../kubernetes/object-names.ts';
 import {
   PERSISTENT_VOLUME_CLAIMS as CLAIMS,
   PODS,
@@ -8,10 +10,8 @@ import {
   MOVING,
   isReady,
   type ObjectMeta,
+  type ApplyingApi,
 } from '../../kubernetes/index.ts';
-import { assertUnchanged } from '../fence.ts';
-import { claimName } from '../names.ts';
-import type { ClientApi } from '../objects.ts';
 import { wakeController } from '../pods.ts';
 import { HANDOVER, generationMarks, newClaim } from './claims.ts';
 import type { ClusterState, Observed } from './observe.ts';
@@ -21,7 +21,7 @@ import { controlledBy, replicaPod, sparePod } from './own-pods.ts';
 
 /** @throws KubernetesError */
 export async function write(
-  api: ClientApi,
+  api: ApplyingApi,
   state: ClusterState,
   step: Write,
   now: Date,
@@ -86,7 +86,7 @@ export async function write(
   }
 }
 
-export async function headlessService(api: ClientApi, { kit, set }: Observed) {
+export async function headlessService(api: ApplyingApi, { kit, set }: Observed) {
   const name = set.spec?.serviceName ?? '';
   const found = await api.find(SERVICES, { namespace: kit.namespace, name });
   if (found === undefined) throw new Error(`Service ${name} does not exist`);
