@@ -13,7 +13,7 @@ import {
 } from '../../node/src/kubernetes/index.ts';
 import { freePorts } from '../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
-import { testKit } from '../../node/src/reconcile/testing/kit.ts';
+import { testKit } from '../../node/src/cluster-config/testing/kit.ts';
 import { sparePod } from '../../node/src/reconcile/volumes/own-pods.ts';
 import { oracle } from '../support/paths.ts';
 import { Background } from '../support/process.ts';

@@ -5,13 +5,18 @@ import { present } from '../base/index.ts';
 import type { ClusterConfig, KitFile } from '../cluster-config/index.ts';
 import { defaultKitFile } from '../cluster-config/kit-file.ts';
 import { bundleOf, certificatesOf, type Pair } from '../pki/index.ts';
-import { act, base64 } from '../reconcile/act.ts';
-import { writeAuthority } from '../reconcile/authority-state.ts';
-import { textOf } from '../reconcile/messages.ts';
-import { authoritySecret, caCopySecret } from '../reconcile/names.ts';
-import { LINKS_KEY, observe } from '../reconcile/objects.ts';
 import type { KubernetesObject, ObjectApi } from '../kubernetes/index.ts';
-import { plan } from '../reconcile/plan.ts';
+import {
+  act,
+  base64,
+  writeAuthority,
+  textOf,
+  authoritySecret,
+  caCopySecret,
+  LINKS_KEY,
+  observe,
+  plan,
+} from '../rotation/index.ts';
 import type { CaRotation } from './rotation-file.ts';
 
 /** For programs that have read their files, but have not connected yet. */

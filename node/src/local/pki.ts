@@ -19,7 +19,7 @@ import type { ClusterConfig } from '../cluster-config/index.ts';
 import { PRIVATE_MODE, PUBLIC_MODE, readIfThere, writeAtomically, writeChanged } from './files.ts';
 import type { Paths } from './paths.ts';
 import { Problem } from '../terminal/problem.ts';
-import { hasCa, readableCertificates } from '../reconcile/certificates.ts';
+import { hasCa, readableCertificates } from '../rotation/index.ts';
 import { digestOf, readRotations, writeRotations } from './rotation-file.ts';
 import { refreshTrust } from './trust-bundle.ts';
 

@@ -5,7 +5,7 @@ import { existsSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterConfig } from '../cluster-config/index.ts';
 import { bundleOf } from '../pki/index.ts';
-import { readableCertificates } from '../reconcile/certificates.ts';
+import { readableCertificates } from '../rotation/index.ts';
 import { PUBLIC_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { Paths } from './paths.ts';
 

@@ -9,7 +9,7 @@ import {
 } from '../kubernetes/index.ts';
 import { backupTask } from './backup-task.ts';
 import type { TaskDeps } from './task.ts';
-import { MemoryApi } from './testing/memory-api.ts';
+import { MemoryApi } from '../kubernetes/testing/memory-api.ts';
 import { isAllowed } from './testing/rbac.ts';
 
 const HOUR_MS = 3_600_000;

@@ -2,11 +2,11 @@
 import type { X509Certificate } from 'node:crypto';
 import type { KitFile } from '../cluster-config/index.ts';
 import { endMs, expiresSoon, firstToExpire } from '../platform/x509/path.ts';
-import { caName } from './certificates.ts';
-import { neededFor } from './checks.ts';
-import type { Remark } from './issuers/remark.ts';
-import { ROLES } from './names.ts';
-import type { Observed } from './step.ts';
+import { caName } from '../rotation/certificates.ts';
+import { neededFor } from '../rotation/checks.ts';
+import type { Remark } from '../rotation/issuers/remark.ts';
+import { ROLES } from '../rotation/names.ts';
+import type { Observed } from '../rotation/step.ts';
 import { degraded, upToDate, type Outcome } from './task.ts';
 
 const MINUTE_MS = 60_000;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { graceMs } from './client-grace.ts';
-import { testKit } from './testing/kit.ts';
+import { testKit } from '../cluster-config/testing/kit.ts';
 
 test('clients get 30 seconds beyond the kubelets’ sync delay', () => {
   const graceOf = (clientGraceSeconds: number) =>

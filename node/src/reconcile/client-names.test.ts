@@ -4,7 +4,7 @@ import { fingerprintOf } from '../pki/pem.ts';
 import { Authority } from '../platform/testing/certificates.ts';
 import { withoutNames, type ClientCertificates } from '../wire/client-certificates.ts';
 import { withClientNames, type QueryClientPort } from './client-names.ts';
-import { parseReport } from './gates.ts';
+import { parseReport } from '../rotation/gates.ts';
 
 const old = await Authority.create('old');
 const next = await Authority.create('next');

@@ -6,7 +6,7 @@ import type { TlsOptions } from '../client/options.ts';
 import { certificatesOf, fingerprintOf } from '../pki/pem.ts';
 import { HIDDEN } from '../wire/client-certificates.ts';
 import { PROBE_ROUTES } from '../wire/probe-routes.ts';
-import { parseReport, type MemberReport } from './gates.ts';
+import { parseReport, type MemberReport } from '../rotation/gates.ts';
 import type { QueryMember } from './pods.ts';
 
 const TIMEOUT_MS = 2000;

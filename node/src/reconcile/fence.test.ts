@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { KubernetesError, PODS, STATEFUL_SETS } from '../kubernetes/index.ts';
 import { assertUnchanged } from './fence.ts';
 import { refresh } from './pods.ts';
-import { MemoryApi } from './testing/memory-api.ts';
+import { MemoryApi } from '../kubernetes/testing/memory-api.ts';
 import { observeCluster } from './volumes/observe.ts';
 
 const KIT = { namespace: 'db', name: 'binnacle' };

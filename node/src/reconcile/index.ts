@@ -11,6 +11,5 @@ export { accountOf, assignUsers, passwordOf, problemText, withReport } from './c
 export type { Account } from './clients/accounts.ts';
 export { SteppedDown } from './clients/inheritance.ts';
 export { secretEntries } from './clients/secret-contents.ts';
-export { firstDeploymentProblem } from './issuers/first-deployment.ts';
 export { reconcile } from './reconcile.ts';
 export type { ReconcileOptions } from './reconcile.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KitFile } from '../cluster-config/index.ts';
 import { JOBS, type Job } from '../kubernetes/index.ts';
-import { MemoryApi } from './testing/memory-api.ts';
+import { MemoryApi } from '../kubernetes/testing/memory-api.ts';
 import { endInstallerJobs } from './jobs.ts';
 
 /** The code uses no other fields. */

@@ -2,8 +2,8 @@
 // need it.
 import { ageText } from '../base/index.ts';
 import { clientName, outdatedText, type OutdatedClient } from '../wire/client-certificates.ts';
-import type { Reports } from './gates.ts';
-import type { ClientWait } from './step.ts';
+import type { Reports } from '../rotation/gates.ts';
+import type { ClientWait } from '../rotation/step.ts';
 import { STOPPED, deferred, progressing, type Outcome } from './task.ts';
 
 /** How long clients get to follow a request to reconnect. */

@@ -4,7 +4,7 @@ import type { KitFile } from '../cluster-config/index.ts';
 import { callUrl, successText } from '../peer/route-client.ts';
 import { PROBE_ROUTES } from '../wire/probe-routes.ts';
 import type { Route } from '../wire/route.ts';
-import { parseReport, type MemberReport, type Reports } from './gates.ts';
+import { parseReport, type MemberReport, type Reports } from '../rotation/gates.ts';
 import { podName } from '../kubernetes/object-names.ts';
 import {
   PODS,

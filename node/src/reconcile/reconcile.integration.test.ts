@@ -15,7 +15,7 @@ import { reconcile } from './reconcile.ts';
 import { allows, rbacRulesOf } from './testing/rbac.ts';
 import { CertificateTask } from './certificate-task.ts';
 import { runTask } from './testing/run-task.ts';
-import { kitJson, START_MS, testKit } from './testing/kit.ts';
+import { kitJson, START_MS, testKit } from '../cluster-config/testing/kit.ts';
 import { SimulatedCluster } from './testing/simulated-cluster.ts';
 import { growVolumes } from './volumes/grow.ts';
 

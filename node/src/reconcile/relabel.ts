@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KitFile } from '../cluster-config/index.ts';
 import { backupClaimName } from '../kubernetes/object-names.ts';
-import * as names from './names.ts';
+import * as names from '../rotation/names.ts';
 import {
   CONFIG_MAPS,
   LEASES,

@@ -4,10 +4,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isFullRun } from '../platform/testing/variants.ts';
-import { idOf, readableCertificates } from './certificates.ts';
-import { anchorsOf } from './checks.ts';
+import { idOf, readableCertificates } from '../rotation/certificates.ts';
+import { anchorsOf } from '../rotation/checks.ts';
 import { ISSUERS, Story, type Change, type Sides } from './testing/story.ts';
-import { handshake } from './testing/trust.ts';
+import { handshake } from '../rotation/testing/trust.ts';
 
 /** Set BINNACLE_SIMULATION_RUNS=100 for more. */
 const SEEDS = Array.from(

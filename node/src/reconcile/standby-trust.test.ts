@@ -10,14 +10,14 @@ import {
   writeClientState,
 } from '../kubernetes/index.ts';
 import { CertificateTask } from './certificate-task.ts';
-import { readableCertificates } from './certificates.ts';
+import { readableCertificates } from '../rotation/certificates.ts';
 import { ClientJob } from './clients/job.ts';
-import { textsOf } from './objects.ts';
-import { testClient, testKit } from './testing/kit.ts';
+import { textsOf } from '../rotation/objects.ts';
+import { testClient, testKit } from '../cluster-config/testing/kit.ts';
 import { randomFrom } from './testing/random.ts';
 import { runTask } from './testing/run-task.ts';
 import { SimulatedCluster, casOf } from './testing/simulated-cluster.ts';
-import { handshake, isTrusted, type Side } from './testing/trust.ts';
+import { handshake, isTrusted, type Side } from '../rotation/testing/trust.ts';
 
 const OPTIONS = { gateTimeoutMs: 600_000, clientGraceMs: 60_000 };
 const trustBundle = { kind: 'ConfigMap', name: 'sites', key: 'ca.crt' } as const;

@@ -6,8 +6,8 @@ import {
   readAuthority,
   type Pair,
 } from '../../../node/src/pki/index.ts';
-import { ROLES, wantedLeaves } from '../../../node/src/reconcile/names.ts';
-import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
+import { ROLES, wantedLeaves } from '../../../node/src/rotation/names.ts';
+import { testKit } from '../../../node/src/cluster-config/testing/kit.ts';
 import { cacheDirectory, oracle } from '../../support/paths.ts';
 import { Background } from '../../support/process.ts';
 import { cluster } from '../cluster/kind.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:http2';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { idOf, readableCertificates } from '../../../node/src/reconcile/certificates.ts';
+import { idOf, readableCertificates } from '../../../node/src/rotation/certificates.ts';
 import { until } from '../commands.ts';
 import type { MountedSecret } from '../store/mounted-secret.ts';
 import type { Store } from '../store/store.ts';

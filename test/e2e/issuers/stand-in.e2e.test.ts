@@ -4,14 +4,14 @@ import assert from 'node:assert/strict';
 import { CERTIFICATES, SECRETS, type Secret } from '../../../node/src/kubernetes/index.ts';
 import { createAuthority } from '../../../node/src/pki/index.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { base64 } from '../../../node/src/reconcile/act.ts';
-import { leafCertificate, readableCertificates } from '../../../node/src/reconcile/certificates.ts';
-import { storedLeaf } from '../../../node/src/reconcile/objects.ts';
+import { base64 } from '../../../node/src/rotation/act.ts';
+import { leafCertificate, readableCertificates } from '../../../node/src/rotation/certificates.ts';
+import { storedLeaf } from '../../../node/src/rotation/objects.ts';
 import {
   CertManager,
   type CertificateSpec,
-} from '../../../node/src/reconcile/testing/cert-manager.ts';
-import { MemoryApi } from '../../../node/src/reconcile/testing/memory-api.ts';
+} from '../../../node/src/rotation/testing/cert-manager.ts';
+import { MemoryApi } from '../../../node/src/kubernetes/testing/memory-api.ts';
 import type { Namespace } from '../cluster/namespace.ts';
 import { scenario } from '../scenario.ts';
 import { caIssuer, resource, startCertManager, untilIssued } from './cert-manager.ts';

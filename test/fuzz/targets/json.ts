@@ -14,8 +14,8 @@ import { backupOf, manifestText, parseManifest } from '../../../node/src/backup/
 import { errorFromResponse } from '../../../node/src/kubernetes/errors.ts';
 import { KitFileError, parseKitFile } from '../../../node/src/cluster-config/kit-reader.ts';
 import { parseTlsPolicy } from '../../../node/src/server-flags/tls-policy.ts';
-import { parseReport } from '../../../node/src/reconcile/gates.ts';
-import { parsePolicy, writePolicy } from '../../../node/src/reconcile/policy.ts';
+import { parseReport } from '../../../node/src/rotation/gates.ts';
+import { parsePolicy, writePolicy } from '../../../node/src/rotation/policy.ts';
 import { decodeMembership, encodeMembership } from '../../../node/src/pod/membership-json.ts';
 import { parseRecord } from '../../../node/src/kubernetes/cluster-record.ts';
 import {

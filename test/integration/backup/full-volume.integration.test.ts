@@ -8,7 +8,7 @@ import { startCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
 import { startStub } from './http-stub.ts';
-import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
+import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
 
 const kitFileOf = (path: string) => ({
   ...testKit({ mode: 'plain' }, 1),

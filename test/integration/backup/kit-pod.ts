@@ -8,7 +8,7 @@ import { FakeApi } from '../../../node/src/kubernetes/testing/fake-api.ts';
 import type { BackupStatus } from '../../../node/src/wire/backup-status.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
+import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
 
 const KIT = { ...testKit({ mode: 'plain' }, 1), namespace: 'shop' };
 const BACKUP = {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { openClient } from '../../../node/src/cluster-access/access.ts';
 import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { clientCheck } from '../../../node/src/reconcile/rollout/client-check.ts';
-import { testClient } from '../../../node/src/reconcile/testing/kit.ts';
+import { testClient } from '../../../node/src/cluster-config/testing/kit.ts';
 import { Installation } from './installation.ts';
 
 const CLIENTS = [

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { FakeApi } from '../../../node/src/kubernetes/testing/fake-api.ts';
-import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
+import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
 import { BINARY } from '../../support/binary.ts';
 
 test('exits with status 0 when its pod is deleted', async () => {

@@ -18,17 +18,17 @@ import {
   clientRoleName,
   type KitClient,
 } from '../../../node/src/kubernetes/index.ts';
-import { base64 } from '../../../node/src/reconcile/act.ts';
+import { base64 } from '../../../node/src/rotation/act.ts';
 import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
 import { ClientTask } from '../../../node/src/reconcile/clients/task.ts';
-import { textsOf } from '../../../node/src/reconcile/objects.ts';
+import { textsOf } from '../../../node/src/rotation/objects.ts';
 import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
 import { runTask } from '../../../node/src/reconcile/testing/run-task.ts';
 import { problemText } from '../../../node/src/reconcile/clients/accounts.ts';
-import { ISSUER_SETTINGS } from '../../../node/src/reconcile/testing/issuers.ts';
-import { START_MS, testClient, testKit } from '../../../node/src/reconcile/testing/kit.ts';
+import { ISSUER_SETTINGS } from '../../../node/src/rotation/testing/issuers.ts';
+import { START_MS, testClient, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
 import { SimulatedCluster } from '../../../node/src/reconcile/testing/simulated-cluster.ts';
-import { isTrusted } from '../../../node/src/reconcile/testing/trust.ts';
+import { isTrusted } from '../../../node/src/rotation/testing/trust.ts';
 import { TestServer } from '../../../node/src/testing/index.ts';
 
 const GRACE_MS = 60_000;

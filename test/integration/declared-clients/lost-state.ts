@@ -16,8 +16,8 @@ import {
   type Resource,
 } from '../../../node/src/kubernetes/index.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { readableCertificates } from '../../../node/src/reconcile/certificates.ts';
-import { testClient } from '../../../node/src/reconcile/testing/kit.ts';
+import { readableCertificates } from '../../../node/src/rotation/certificates.ts';
+import { testClient } from '../../../node/src/cluster-config/testing/kit.ts';
 import { GRANT_LEASE, attempt, logIn, read } from './attempt.ts';
 import { Installation, type Entries } from './installation.ts';
 

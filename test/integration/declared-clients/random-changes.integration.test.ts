@@ -8,7 +8,7 @@ import { Ownership } from '../../../node/src/reconcile/clients/ownership.ts';
 import { grantOf, type Grant } from '../../../node/src/reconcile/clients/permissions.ts';
 import { changeRole, grantsOf } from '../../../node/src/reconcile/clients/store.ts';
 import { syncAccounts } from '../../../node/src/reconcile/clients/sync-accounts.ts';
-import { testClient } from '../../../node/src/reconcile/testing/kit.ts';
+import { testClient } from '../../../node/src/cluster-config/testing/kit.ts';
 import {
   anyPermission,
   declaredPermissions,

@@ -8,7 +8,7 @@ import { manifestAt } from '../../../node/src/backup/testing/manifests.ts';
 import { Client } from '../../../node/src/client/index.ts';
 import { CHECKS_BACKUPS } from '../../../node/src/kubernetes/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
+import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
 import { BINARY } from '../../support/binary.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
 

@@ -7,7 +7,7 @@ import { Client } from '../../../node/src/client/index.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
+import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
 
 const TIMEOUT_MS = 100_000;
 /** The settings that the chart mounts into its Jobs. */

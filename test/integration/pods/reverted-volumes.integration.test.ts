@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { kitJson, testKit } from '../../../node/src/reconcile/testing/kit.ts';
+import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
 import { AccessHistory } from '../../support/forward-only.ts';
 import { TestStatefulSet, type TestPod } from '../../support/pods.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';

@@ -15,7 +15,7 @@ import { realClock } from '../../../node/src/platform/index.ts';
 import type { Credentials } from '../../../node/src/platform/x509/trial.ts';
 import { podsOf } from '../../../node/src/pod/pods.ts';
 import { endpointOf } from '../../../node/src/reconcile/clients/secret-contents.ts';
-import { ROLES, type Role } from '../../../node/src/reconcile/names.ts';
+import { ROLES, type Role } from '../../../node/src/rotation/names.ts';
 import { RpcServer } from '../../../node/src/rpc/index.ts';
 import { buildConfig, type ServerConfig } from '../../../node/src/server-flags/index.ts';
 import {

@@ -20,12 +20,12 @@ import {
 } from '../../../node/src/platform/testing/certificate-issuer.ts';
 import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import type { Credentials } from '../../../node/src/platform/x509/trial.ts';
-import { reviewCertificates } from '../../../node/src/reconcile/issuers/review.ts';
-import { ROLES, byRole, type Role } from '../../../node/src/reconcile/names.ts';
-import { observe } from '../../../node/src/reconcile/objects.ts';
-import { ISSUER_SETTINGS, putLeaf } from '../../../node/src/reconcile/testing/issuers.ts';
-import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
-import { Planner } from '../../../node/src/reconcile/testing/planner.ts';
+import { reviewCertificates } from '../../../node/src/rotation/issuers/review.ts';
+import { ROLES, byRole, type Role } from '../../../node/src/rotation/names.ts';
+import { observe } from '../../../node/src/rotation/objects.ts';
+import { ISSUER_SETTINGS, putLeaf } from '../../../node/src/rotation/testing/issuers.ts';
+import { testKit } from '../../../node/src/cluster-config/testing/kit.ts';
+import { Planner } from '../../../node/src/rotation/testing/planner.ts';
 import { commandsOf } from '../../support/manual.ts';
 import { repositoryDirectory } from '../../support/paths.ts';
 import { failedConnections } from './provided-handshakes.ts';

@@ -4,10 +4,10 @@ import type { KitTls } from '../../../node/src/cluster-config/index.ts';
 import { CONFIG_MAPS, SECRETS } from '../../../node/src/kubernetes/index.ts';
 import { hasValidChain } from '../../../node/src/platform/x509/chain.ts';
 import { Applications, KINDS } from './applications.ts';
-import { ISSUER_SETTINGS } from '../../../node/src/reconcile/testing/issuers.ts';
-import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
-import { DAY_MS } from '../../../node/src/reconcile/testing/planner.ts';
-import { handshake } from '../../../node/src/reconcile/testing/trust.ts';
+import { ISSUER_SETTINGS } from '../../../node/src/rotation/testing/issuers.ts';
+import { testKit } from '../../../node/src/cluster-config/testing/kit.ts';
+import { DAY_MS } from '../../../node/src/rotation/testing/planner.ts';
+import { handshake } from '../../../node/src/rotation/testing/trust.ts';
 
 const HOUR_MS = 3_600_000;
 const NAMED = ['client "root" at nothing still uses a certificate of the old CA'];

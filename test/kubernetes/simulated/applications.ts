@@ -9,11 +9,11 @@ import { hasValidChain } from '../../../node/src/platform/x509/chain.ts';
 import { TlsConnections } from '../../../node/src/tls/connections.ts';
 import { OutdatedClients } from '../../../node/src/tls/outdated-clients.ts';
 import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
-import { readableCertificates } from '../../../node/src/reconcile/certificates.ts';
-import { parsePolicy } from '../../../node/src/reconcile/policy.ts';
+import { readableCertificates } from '../../../node/src/rotation/certificates.ts';
+import { parsePolicy } from '../../../node/src/rotation/policy.ts';
 import type { Outcome } from '../../../node/src/reconcile/task.ts';
-import { OutsideCa } from '../../../node/src/reconcile/testing/issuers.ts';
-import { GRACE_MS, Planner } from '../../../node/src/reconcile/testing/planner.ts';
+import { OutsideCa } from '../../../node/src/rotation/testing/issuers.ts';
+import { GRACE_MS, Planner } from '../../../node/src/rotation/testing/planner.ts';
 
 /** What it reads again for each connection. It is also the application's address. */
 export const KINDS = ['everything', 'certificate', 'nothing'] as const;

@@ -18,8 +18,8 @@ import {
 } from '../../../node/src/kubernetes/index.ts';
 import { RolloutTask } from '../../../node/src/reconcile/rollout/task.ts';
 import { progressing, type Task } from '../../../node/src/reconcile/task.ts';
-import { START_MS } from '../../../node/src/reconcile/testing/kit.ts';
-import { Crash } from '../../../node/src/reconcile/testing/memory-api.ts';
+import { START_MS } from '../../../node/src/cluster-config/testing/kit.ts';
+import { Crash } from '../../../node/src/kubernetes/testing/memory-api.ts';
 import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
 import { isAllowed } from '../../../node/src/reconcile/testing/rbac.ts';
 import { retryConflict } from '../../../node/src/reconcile/testing/run-task.ts';

@@ -5,9 +5,9 @@ import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import { endMs } from '../../../node/src/platform/x509/path.ts';
 import type { Outcome } from '../../../node/src/reconcile/task.ts';
 import { Applications, KINDS } from './applications.ts';
-import { ISSUER_SETTINGS } from '../../../node/src/reconcile/testing/issuers.ts';
-import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
-import { DAY_MS } from '../../../node/src/reconcile/testing/planner.ts';
+import { ISSUER_SETTINGS } from '../../../node/src/rotation/testing/issuers.ts';
+import { testKit } from '../../../node/src/cluster-config/testing/kit.ts';
+import { DAY_MS } from '../../../node/src/rotation/testing/planner.ts';
 import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
 
 const SEED = Number(process.env['BINNACLE_SIMULATION_SEED'] ?? 1);

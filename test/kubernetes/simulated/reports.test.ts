@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { SECRETS } from '../../../node/src/kubernetes/index.ts';
 import { awaitClients } from '../../../node/src/reconcile/old-clients.ts';
-import { ISSUER_SETTINGS } from '../../../node/src/reconcile/testing/issuers.ts';
-import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
-import { GRACE_MS } from '../../../node/src/reconcile/testing/planner.ts';
+import { ISSUER_SETTINGS } from '../../../node/src/rotation/testing/issuers.ts';
+import { testKit } from '../../../node/src/cluster-config/testing/kit.ts';
+import { GRACE_MS } from '../../../node/src/rotation/testing/planner.ts';
 import { Applications } from './applications.ts';
 
 const install = (tls = {}) => new Applications(testKit(tls, 1)).install();

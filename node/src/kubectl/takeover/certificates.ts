@@ -6,7 +6,7 @@ import type { KitFile } from '../../cluster-config/index.ts';
 import { defaultKitFile } from '../../cluster-config/kit-file.ts';
 import { USUAL_TLS_KEYS, type TlsKeys } from '../../kubernetes/index.ts';
 import { commonNameIn } from '../../platform/x509/names.ts';
-import { firstDeploymentProblem } from '../../reconcile/index.ts';
+import { firstDeploymentProblem } from '../../rotation/index.ts';
 import type { Takeover } from './context.ts';
 import { readSecret } from './credentials.ts';
 import type { EtcdPod } from './etcd-pod.ts';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NO_CLIENT_STATE, parseClientState, writeClientState } from '../../kubernetes/index.ts';
-import { testClient } from '../testing/kit.ts';
+import { testClient } from '../../cluster-config/testing/kit.ts';
 import { assignUsers } from './accounts.ts';
 
 /** Generation 0 removes the client. */

@@ -1,8 +1,8 @@
 // Closes a cluster with declared clients before its members start, so that nobody has access until
 // the first pass has enabled authentication.
 import type { KitFile } from '../../cluster-config/index.ts';
-import { commonNameOf } from '../certificates.ts';
-import type { Snapshot } from '../objects.ts';
+import { commonNameOf } from '../../rotation/certificates.ts';
+import type { Snapshot } from '../../rotation/objects.ts';
 import {
   CLIENT_STATE_FILE,
   awaitingFirstPass,

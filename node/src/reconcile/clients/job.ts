@@ -4,9 +4,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { isEtcdError, messageOf } from '../../base/index.ts';
 import type { ClientOptions } from '../../client/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
-import { commonNameOf, type StoredLeaf } from '../certificates.ts';
+import { commonNameOf, type StoredLeaf } from '../../rotation/certificates.ts';
 import { kitConfigMap, recordConfigMap } from '../../kubernetes/object-names.ts';
-import { isPlaceholder, observe, readPolicyMaps } from '../objects.ts';
+import { isPlaceholder, observe, readPolicyMaps } from '../../rotation/objects.ts';
 import { newestKit } from '../configuration.ts';
 import {
   CLIENT_STATE_FILE,
@@ -22,7 +22,7 @@ import {
   type ConfigMap,
   type ApplyingApi,
 } from '../../kubernetes/index.ts';
-import type { Policy } from '../policy.ts';
+import type { Policy } from '../../rotation/policy.ts';
 import { graceMs } from '../client-grace.ts';
 import type { TaskDeps, TaskOptions } from '../task.ts';
 import { accountOf, assignUsers, passwordOf, withReport, type Problem } from './accounts.ts';

@@ -12,10 +12,10 @@ import {
   type Pair,
   type WantedLeaf,
 } from '../../pki/index.ts';
-import { leafFingerprint, readableCertificates } from '../certificates.ts';
-import { canIssue, chainsTo, problemOf } from '../checks.ts';
-import type { Policy } from '../policy.ts';
-import type { Observed } from '../step.ts';
+import { leafFingerprint, readableCertificates } from '../../rotation/certificates.ts';
+import { canIssue, chainsTo, problemOf } from '../../rotation/checks.ts';
+import type { Policy } from '../../rotation/policy.ts';
+import type { Observed } from '../../rotation/step.ts';
 import type { Account } from './accounts.ts';
 
 /** etcdctl reads certificates only from files. */

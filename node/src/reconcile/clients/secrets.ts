@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
-import { base64, annotated } from '../act.ts';
-import { WRITTEN_AT, observe, textsOf, writtenAt } from '../objects.ts';
+import { base64, annotated } from '../../rotation/act.ts';
+import { WRITTEN_AT, observe, textsOf, writtenAt } from '../../rotation/objects.ts';
 import {
   RBAC_ROLES,
   SECRETS,

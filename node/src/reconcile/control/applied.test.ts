@@ -7,8 +7,8 @@ import {
   type ConditionType,
 } from '../../kubernetes/index.ts';
 import { testStatus } from '../../kubernetes/testing/status.ts';
-import { testKit } from '../testing/kit.ts';
-import { MemoryApi } from '../testing/memory-api.ts';
+import { testKit } from '../../cluster-config/testing/kit.ts';
+import { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 import { APPLIED, markApplied, readDeployed } from './applied.ts';
 
 interface Case {

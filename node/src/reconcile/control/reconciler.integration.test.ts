@@ -13,7 +13,7 @@ import {
 } from '../../kubernetes/index.ts';
 import { FakeApi } from '../../kubernetes/testing/fake-api.ts';
 import { reconcile, type ReconcileOptions } from '../reconcile.ts';
-import { kitJson, testKit } from '../testing/kit.ts';
+import { kitJson, testKit } from '../../cluster-config/testing/kit.ts';
 
 const CORE = '/api/v1/namespaces/c';
 const SETS = '/apis/apps/v1/namespaces/c/statefulsets';

@@ -5,8 +5,8 @@ import {
   STATEFUL_SETS,
   type PodReport,
 } from '../../kubernetes/index.ts';
-import { testKit } from '../testing/kit.ts';
-import { MemoryApi } from '../testing/memory-api.ts';
+import { testKit } from '../../cluster-config/testing/kit.ts';
+import { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 import { membersTask } from './members-task.ts';
 
 const ALL = [0, 1, 2, 3, 4];

@@ -6,8 +6,8 @@ import {
   STATEFUL_SETS,
 } from '../../kubernetes/index.ts';
 import { admitPinnedMembers } from './pinned-members.ts';
-import { testKit } from '../testing/kit.ts';
-import { MemoryApi } from '../testing/memory-api.ts';
+import { testKit } from '../../cluster-config/testing/kit.ts';
+import { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 
 const SPREAD = "1 node(s) didn't match pod topology spread constraints";
 const creationTimestamp = '2026-01-01T00:00:00Z';

@@ -8,7 +8,7 @@ import {
   type Job,
 } from '../../kubernetes/index.ts';
 import { hasEnded } from '../jobs.ts';
-import { MemoryApi } from '../testing/memory-api.ts';
+import { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 import { isAllowed } from '../testing/rbac.ts';
 import { keepBackupsRunning } from './fallback-backups.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KitFile } from '../../cluster-config/index.ts';
 import { DEPLOYMENTS, ROLLOUT_GATE, rolloutResultOf } from '../../kubernetes/index.ts';
-import { MemoryApi } from '../testing/memory-api.ts';
+import { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 import { isAllowed } from '../testing/rbac.ts';
 import { reportResult, type Progress } from './result.ts';
 

@@ -13,7 +13,7 @@ import {
   trialPodName,
   type Pod,
 } from '../../kubernetes/index.ts';
-import { policyConfigMap } from '../names.ts';
+import { policyConfigMap } from '../../rotation/names.ts';
 import { refresh } from '../pods.ts';
 import type { TaskDeps } from '../task.ts';
 import type { Observed } from '../volumes/observe.ts';

@@ -7,7 +7,7 @@ import {
   policyConfigMap,
   policyCopyConfigMap,
   secretNames,
-} from '../names.ts';
+} from '../../rotation/names.ts';
 import {
   backupClaimName,
   claimName,
@@ -15,8 +15,8 @@ import {
   podName,
   recordConfigMap,
 } from '../../kubernetes/object-names.ts';
-import { issuerSecrets } from '../objects.ts';
-import type { Asked } from './memory-api.ts';
+import { issuerSecrets } from '../../rotation/objects.ts';
+import type { Asked } from '../../kubernetes/testing/memory-api.ts';
 import { LEASES, SPARE_ORDINAL, fallbackJobName, trialPodName } from '../../kubernetes/index.ts';
 
 /** A rule of rbac.authorization.k8s.io/v1. */

@@ -10,13 +10,13 @@ import {
   strictestFirst,
   type Retirements,
 } from '../../server-flags/tls-policy.ts';
-import { idOf, readableCertificates } from '../certificates.ts';
-import type { MemberReport } from '../gates.ts';
-import { parsePolicy, type Policy } from '../policy.ts';
-import { CertManager } from './cert-manager.ts';
-import { MemoryApi } from './memory-api.ts';
-import { isTrusted, type Side } from './trust.ts';
-import { kitJson } from './kit.ts';
+import { idOf, readableCertificates } from '../../rotation/certificates.ts';
+import type { MemberReport } from '../../rotation/gates.ts';
+import { parsePolicy, type Policy } from '../../rotation/policy.ts';
+import { CertManager } from '../../rotation/testing/cert-manager.ts';
+import { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
+import { isTrusted, type Side } from '../../rotation/testing/trust.ts';
+import { kitJson } from '../../cluster-config/testing/kit.ts';
 
 /** Coarse, because each check takes a few milliseconds. */
 const STEP_MS = 15_000;

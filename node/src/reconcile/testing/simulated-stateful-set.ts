@@ -15,8 +15,8 @@ import {
   type Pod,
   type StatefulSet,
 } from '../../kubernetes/index.ts';
-import { START_MS, kitJson, testKit } from './kit.ts';
-import { MemoryApi } from './memory-api.ts';
+import { START_MS, kitJson, testKit } from '../../cluster-config/testing/kit.ts';
+import { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 
 /** No volume of this class is ever provisioned. */
 export const MISSING_CLASS = 'missing';

@@ -12,20 +12,20 @@ import {
   writeClientState,
   type Secret,
 } from '../../kubernetes/index.ts';
-import { commonNameOf } from '../certificates.ts';
+import { commonNameOf } from '../../rotation/certificates.ts';
 import { assignUsers } from '../clients/accounts.ts';
 import { declarationOf } from '../clients/cert-manager.ts';
 import { ClientJob } from '../clients/job.ts';
-import { ROLES, byRole, secretNames, type Role } from '../names.ts';
+import { ROLES, byRole, secretNames, type Role } from '../../rotation/names.ts';
 import { CertificateTask } from '../certificate-task.ts';
 import { ReconcileError } from '../task.ts';
 import { runTask } from './run-task.ts';
-import { ISSUER_SETTINGS, OutsideCa } from './issuers.ts';
-import { START_MS, testClient, testKit } from './kit.ts';
-import { Crash } from './memory-api.ts';
+import { ISSUER_SETTINGS, OutsideCa } from '../../rotation/testing/issuers.ts';
+import { START_MS, testClient, testKit } from '../../cluster-config/testing/kit.ts';
+import { Crash } from '../../kubernetes/testing/memory-api.ts';
 import { randomFrom } from './random.ts';
 import { SimulatedCluster, casOf } from './simulated-cluster.ts';
-import { isTrusted, type Side } from './trust.ts';
+import { isTrusted, type Side } from '../../rotation/testing/trust.ts';
 
 export const ISSUERS = ['self', 'cert-manager', 'own Issuer', 'provided'] as const;
 type Issuer = (typeof ISSUERS)[number];

@@ -5,8 +5,8 @@ import {
   PERSISTENT_VOLUME_CLAIMS,
   STATEFUL_SETS,
 } from '../../kubernetes/index.ts';
-import { testKit } from '../testing/kit.ts';
-import { MemoryApi } from '../testing/memory-api.ts';
+import { testKit } from '../../cluster-config/testing/kit.ts';
+import { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 import { growBackupVolume, growVolumes } from './grow.ts';
 
 const kit: KitFile = { ...testKit(), storage: { ...testKit().storage, size: '20Gi' } };

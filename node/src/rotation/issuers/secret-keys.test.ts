@@ -5,7 +5,7 @@ import { SECRETS } from '../../kubernetes/index.ts';
 import { createAuthority, issueLeaf, readAuthority, type Pair } from '../../pki/index.ts';
 import { base64 } from '../act.ts';
 import { ROLES, wantedLeaves } from '../names.ts';
-import { kitJson, testKit } from '../testing/kit.ts';
+import { kitJson, testKit } from '../../cluster-config/testing/kit.ts';
 import { Planner } from '../testing/planner.ts';
 
 const KEYS = { certificate: 'cert.pem', key: 'key.pem', ca: 'ca.pem' };

@@ -4,7 +4,7 @@ import type { KitFile, KitTls } from '../cluster-config/index.ts';
 import { act } from './act.ts';
 import type { Step } from './step.ts';
 import { ISSUER_SETTINGS, OutsideCa } from './testing/issuers.ts';
-import { testClient, testKit } from './testing/kit.ts';
+import { testClient, testKit } from '../cluster-config/testing/kit.ts';
 import { DAY_MS, GRACE_MS, Planner, kinds } from './testing/planner.ts';
 
 const PATIENT = { oldCaIdleMinutes: 60, rotateInBackground: true };

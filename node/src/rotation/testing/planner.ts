@@ -7,8 +7,8 @@ import { observe, textsOf, type Snapshot } from '../objects.ts';
 import { plan } from '../plan.ts';
 import type { Action, Step } from '../step.ts';
 import { CertManager } from './cert-manager.ts';
-import { START_MS } from './kit.ts';
-import { MemoryApi } from './memory-api.ts';
+import { START_MS } from '../../cluster-config/testing/kit.ts';
+import { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 
 export const DAY_MS = 24 * 3600 * 1000;
 export const GRACE_MS = 90_000;

@@ -1,6 +1,6 @@
 // The default configuration for tests.
-import type { KitBackup, KitFile, KitTls } from '../../cluster-config/index.ts';
-import { defaultKitFile } from '../../cluster-config/kit-file.ts';
+import type { KitBackup, KitFile, KitTls } from '../index.ts';
+import { defaultKitFile } from '../kit-file.ts';
 import type { KitClient, KitDestination } from '../../kubernetes/index.ts';
 
 export const START_MS = Date.parse('2026-01-01T00:00:00Z');

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseReport, shortfalls, type MemberConditions, type MemberReport } from './gates.ts';
-import { testKit } from './testing/kit.ts';
+import { testKit } from '../cluster-config/testing/kit.ts';
 
 const BODY = JSON.stringify({
   memberId: '8e9e05c52164694d',

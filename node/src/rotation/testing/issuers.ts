@@ -6,7 +6,7 @@ import { base64 } from '../act.ts';
 import { ROLES, wantedLeaves } from '../names.ts';
 import { storedLeaf } from '../objects.ts';
 import { createIntermediate, signWithChain } from './company-pki.ts';
-import type { MemoryApi } from './memory-api.ts';
+import type { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 import type { Side } from './trust.ts';
 
 export const ISSUER_SETTINGS = {

@@ -18,7 +18,7 @@ import { keyMatches } from '../checks.ts';
 import { ROLES, authoritySecret, probeSecret, sourceNames, wantedLeaves } from '../names.ts';
 import { storedLeaf } from '../objects.ts';
 import { signWithChain } from './company-pki.ts';
-import type { MemoryApi } from './memory-api.ts';
+import type { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 
 export interface CertificateSpec {
   readonly secretName: string;

@@ -5,7 +5,7 @@ import { CONFIG_MAPS, SECRETS, type Secret } from '../kubernetes/index.ts';
 import { act } from './act.ts';
 import { readableCertificates } from './certificates.ts';
 import { ROLES } from './names.ts';
-import { testKit } from './testing/kit.ts';
+import { testKit } from '../cluster-config/testing/kit.ts';
 import { DAY_MS, GRACE_MS, Planner, kinds } from './testing/planner.ts';
 
 let planner: Planner;

@@ -1,16 +1,16 @@
 // Which renewals of provided certificates are deployed, and what the status says about them.
 import { beforeEach, expect, test } from 'vitest';
-import type { KitFile } from '../../cluster-config/index.ts';
-import { PODS, STATEFUL_SETS, podHost, podHosts } from '../../kubernetes/index.ts';
-import { createAuthority, issueLeaf, readAuthority, type Pair } from '../../pki/index.ts';
-import { withRemarks } from '../certificate-report.ts';
-import { ROLES, wantedLeaves, type Role } from '../names.ts';
-import { observe } from '../objects.ts';
-import { upToDate } from '../task.ts';
-import { ISSUER_SETTINGS, putLeaf } from '../testing/issuers.ts';
-import { testKit } from '../testing/kit.ts';
-import { DAY_MS, Planner } from '../testing/planner.ts';
-import { reviewCertificates } from './review.ts';
+import type { KitFile } from '../cluster-config/index.ts';
+import { PODS, STATEFUL_SETS, podHost, podHosts } from '../kubernetes/index.ts';
+import { createAuthority, issueLeaf, readAuthority, type Pair } from '../pki/index.ts';
+import { withRemarks } from './certificate-report.ts';
+import { ROLES, wantedLeaves, type Role } from '../rotation/names.ts';
+import { observe } from '../rotation/objects.ts';
+import { upToDate } from './task.ts';
+import { ISSUER_SETTINGS, putLeaf } from '../rotation/testing/issuers.ts';
+import { testKit } from '../cluster-config/testing/kit.ts';
+import { DAY_MS, Planner } from '../rotation/testing/planner.ts';
+import { reviewCertificates } from '../rotation/issuers/review.ts';
 
 const KIT = testKit(ISSUER_SETTINGS.provided);
 const THREE = podHosts(KIT, 3);

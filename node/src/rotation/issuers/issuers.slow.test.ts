@@ -14,7 +14,7 @@ import { readableCertificates } from '../certificates.ts';
 import { ROLES, wantedLeaves, type Role } from '../names.ts';
 import { REINSTATE } from '../objects.ts';
 import { ISSUER_SETTINGS, putLeaf } from '../testing/issuers.ts';
-import { testKit } from '../testing/kit.ts';
+import { testKit } from '../../cluster-config/testing/kit.ts';
 import { DAY_MS, Planner, kinds } from '../testing/planner.ts';
 
 const PROVIDED = testKit(ISSUER_SETTINGS.provided);

@@ -8,7 +8,7 @@ import {
   type PatchKind,
   type Resource,
   type ObjectApi,
-} from '../../kubernetes/index.ts';
+} from '../index.ts';
 
 export class Crash extends Error {}
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { createAuthority, issueLeaf, readAuthority } from '../pki/index.ts';
 import { wantedLeaves } from './names.ts';
 import { MAX_MEMBERS } from '../kubernetes/index.ts';
-import { testKit } from './testing/kit.ts';
+import { testKit } from '../cluster-config/testing/kit.ts';
 
 test('OpenSSL and Node accept every name of every pod, including future pods', async () => {
   const now = new Date();
