@@ -7,7 +7,7 @@ import { runProgram, type Program } from '../../node/src/terminal/commands.ts';
 import { parseLine } from '../../node/src/terminal/flags.ts';
 import { ENTRIES } from '../../node/src/cli/programs.ts';
 import { dispatch } from '../../node/src/cli/dispatch.ts';
-import { programFor } from '../../node/src/kubectl/plugin.ts';
+import { programFor } from '../../node/src/cli/kubectl-plugin.ts';
 
 const loaded = await Promise.all(ENTRIES.map(async ({ load }) => (await load?.()) ?? ABOUT));
 const plugin = programFor(() => '');

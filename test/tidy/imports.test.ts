@@ -89,11 +89,21 @@ const MODULES: Record<string, readonly string[]> = {
     'platform',
     'kubernetes',
     'client',
-    'rotation',
     'status',
     'terminal',
     'cluster-config',
     'server-flags',
+  ],
+  takeover: [
+    'base',
+    'client',
+    'cluster-config',
+    'kubectl',
+    'kubernetes',
+    'platform',
+    'rotation',
+    'server-flags',
+    'terminal',
   ],
   local: [
     'base',
@@ -130,6 +140,7 @@ const MODULES: Record<string, readonly string[]> = {
       'reconcile',
     ],
     ...['key-import', 'console', 'terminal', 'status', 'cluster-config', 'kubectl', 'local'],
+    'takeover',
   ],
 };
 

@@ -126,6 +126,11 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it works on clusters for somebody at a terminal',
   },
   {
+    path: 'node/src/takeover/',
+    may: ['clock', 'timer', 'environment', 'output', 'exit'],
+    because: 'it replaces the pods of etcd for somebody at a terminal',
+  },
+  {
     path: 'images/',
     may: ['environment', 'output', 'exit'],
     because: 'it is a tool of this repository, and where the program starts in its image',

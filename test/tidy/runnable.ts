@@ -8,7 +8,7 @@ import { parseCommandLine } from '../../node/src/base/index.ts';
 import { FLAG_SPECS } from '../../node/src/server-flags/flag-specs.ts';
 import { IMAGE } from '../../images/options.ts';
 import { RELEASING } from '../../images/release/options.ts';
-import { programFor } from '../../node/src/kubectl/plugin.ts';
+import { programFor } from '../../node/src/cli/kubectl-plugin.ts';
 import { isTest, isThere, sources, textOf } from './tree.ts';
 import { commandsIn } from './typed-commands.ts';
 

@@ -82,8 +82,8 @@ export const LOCAL: Program = {
       summary: 'Operate a cluster on Kubernetes, like `kubectl binnacle`',
       examples: ['binnacle kubectl status -n db'],
       isPassThrough: true,
-      delegate: async () => (await import('../kubectl/plugin.ts')).programFor(() => ''),
-      run: async (argv) => (await import('../kubectl/plugin.ts')).runPlugin(argv),
+      delegate: async () => (await import('./kubectl-plugin.ts')).programFor(() => ''),
+      run: async (argv) => (await import('./kubectl-plugin.ts')).runPlugin(argv),
     },
     STATIC_PODS,
     {
