@@ -94,6 +94,19 @@ const MODULES: Record<string, readonly string[]> = {
     'cluster-config',
     'server-flags',
   ],
+  'control-plane': [
+    'backup',
+    'base',
+    'client',
+    'cluster-access',
+    'cluster-config',
+    'kubeadm',
+    'kubernetes',
+    'platform',
+    'server',
+    'terminal',
+    'wire',
+  ],
   takeover: [
     'base',
     'client',
@@ -141,6 +154,7 @@ const MODULES: Record<string, readonly string[]> = {
     ],
     ...['key-import', 'console', 'terminal', 'status', 'cluster-config', 'kubectl', 'local'],
     'takeover',
+    'control-plane',
   ],
 };
 
@@ -252,6 +266,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'node/reference',
     'kubectl',
     'terminal',
+    'control-plane',
     'kubeadm',
     'backup',
     'base',

@@ -131,6 +131,11 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it replaces the pods of etcd for somebody at a terminal',
   },
   {
+    path: 'node/src/control-plane/',
+    may: ['clock', 'timer', 'environment', 'output', 'exit'],
+    because: 'it is the backup pod of a kubeadm node, and the recovery that an operator runs there',
+  },
+  {
     path: 'images/',
     may: ['environment', 'output', 'exit'],
     because: 'it is a tool of this repository, and where the program starts in its image',

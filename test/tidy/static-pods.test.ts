@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 import { nodeBackup } from '../../node/src/kubeadm/backup-settings.ts';
 import { parseLine } from '../../node/src/terminal/flags.ts';
 import { BACKUP_AGENT } from '../../node/src/cli/kubeadm/backup-agent.ts';
-import { manifestOf } from '../../node/src/cli/kubeadm/static-pods/generate.ts';
+import { manifestOf } from '../../node/src/control-plane/static-pods/generate.ts';
 
 const generate = (backup: object, more = {}): string =>
   manifestOf(JSON.stringify({ name: 'prod', backup: { enabled: true, ...backup }, ...more }), {

@@ -1,5 +1,5 @@
 // `binnacle backup-agent`: the command of the backup static pod.
-import { runAgent } from './agent/agent.ts';
+import { runAgent } from '../../control-plane/agent/agent.ts';
 import { kubeadmMember } from '../../kubeadm/member.ts';
 import { STATUS_FILE } from '../../kubeadm/backup-settings.ts';
 import { parseSchedule } from '../../kubernetes/schedule.ts';

@@ -6,7 +6,7 @@ import { boolFlag, type Flags } from '../../terminal/flags.ts';
 import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
 import { note } from '../../terminal/progress.ts';
 import { runRestore } from '../../recovery/bootstrap-from/run-restore.ts';
-import { recoverNode } from './recovery.ts';
+import { recoverNode } from '../../control-plane/recovery.ts';
 import { readStates } from '../../client/member-pages.ts';
 import { soleCommand } from '../../terminal/program.ts';
 import { RESTORE_FLAGS } from '../restore.ts';

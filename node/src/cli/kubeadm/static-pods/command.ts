@@ -1,7 +1,7 @@
 // `binnacle static-pods`.
 import { exactly, type Command } from '../../../terminal/commands.ts';
 import { textFlag } from '../../../terminal/flags.ts';
-import { generate } from './generate.ts';
+import { generate } from '../../../control-plane/static-pods/generate.ts';
 
 export const STATIC_PODS: Command = {
   name: 'static-pods',

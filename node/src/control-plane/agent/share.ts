@@ -1,10 +1,10 @@
 // What the backup pod records for this node's member.
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { Member } from '../../../client/index.ts';
-import { readNodeRecord, type NodeFiles, type NodeRecord } from '../../../kubeadm/node-files.ts';
-import { RealDisk } from '../../../platform/real-disk.ts';
-import { writeAtomically } from '../../../server/restore/siblings.ts';
+import type { Member } from '../../client/index.ts';
+import { readNodeRecord, type NodeFiles, type NodeRecord } from '../../kubeadm/node-files.ts';
+import { RealDisk } from '../../platform/real-disk.ts';
+import { writeAtomically } from '../../server/restore/siblings.ts';
 
 export async function recordMembers(files: NodeFiles, members: readonly Member[], ownId: bigint) {
   const known = readNodeRecord(files)?.peers ?? [];

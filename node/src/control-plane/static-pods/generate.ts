@@ -2,12 +2,12 @@
 import { mkdirSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { LineCounter, parseDocument, stringify } from 'yaml';
-import { BACKUP_POD } from '../../../kubeadm/backup-settings.ts';
-import { UsageError } from '../../../terminal/errors.ts';
-import type { Flags } from '../../../terminal/flags.ts';
-import { writeAtomically } from '../../../platform/atomic-file.ts';
-import { readTextFileSync } from '../../../platform/user-files.ts';
-import { ConfigFileError, parseClusterConfig, positionOf } from '../../../cluster-config/file.ts';
+import { BACKUP_POD } from '../../kubeadm/backup-settings.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import type { Flags } from '../../terminal/flags.ts';
+import { writeAtomically } from '../../platform/atomic-file.ts';
+import { readTextFileSync } from '../../platform/user-files.ts';
+import { ConfigFileError, parseClusterConfig, positionOf } from '../../cluster-config/file.ts';
 import { staticPodProblems } from './checks.ts';
 import { backupPod } from './manifest.ts';
 import { NODE_COMMAND } from './node-command.ts';

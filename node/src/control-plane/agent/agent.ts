@@ -3,22 +3,22 @@
 // running.
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../../../base/index.ts';
-import { REPLACED } from '../../../client/archive-summary.ts';
-import type { Client, Member } from '../../../client/index.ts';
-import { readNodeRecord } from '../../../kubeadm/node-files.ts';
-import { openClient, type ClusterAccess } from '../../../cluster-access/access.ts';
-import { loadCatalog } from '../../../backup/catalog.ts';
-import { openDestination } from '../../../backup/destinations/open-destination.ts';
-import { isOwnedBy } from '../../../backup/owner.ts';
-import { isAhead } from '../../../backup/retention.ts';
-import type { Schedule } from '../../../kubernetes/schedule.ts';
-import { statusAfter, statusFile } from '../../../backup/status.ts';
+import { messageOf } from '../../base/index.ts';
+import { REPLACED } from '../../client/archive-summary.ts';
+import type { Client, Member } from '../../client/index.ts';
+import { readNodeRecord } from '../../kubeadm/node-files.ts';
+import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
+import { loadCatalog } from '../../backup/catalog.ts';
+import { openDestination } from '../../backup/destinations/open-destination.ts';
+import { isOwnedBy } from '../../backup/owner.ts';
+import { isAhead } from '../../backup/retention.ts';
+import type { Schedule } from '../../kubernetes/schedule.ts';
+import { statusAfter, statusFile } from '../../backup/status.ts';
 import { ArchiverDuty, type NodeView } from './archiver-duty.ts';
 import { BackupDuty } from './backup-duty.ts';
-import type { KubeadmMember } from '../../../kubeadm/member.ts';
-import { markDestination } from '../../../kubeadm/mount.ts';
-import { nodeBackup } from '../../../kubeadm/backup-settings.ts';
+import type { KubeadmMember } from '../../kubeadm/member.ts';
+import { markDestination } from '../../kubeadm/mount.ts';
+import { nodeBackup } from '../../kubeadm/backup-settings.ts';
 import { recordMembers, shareStatus, writeRecord } from './share.ts';
 
 const POLL_MS = 1_000;

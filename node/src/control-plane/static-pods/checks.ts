@@ -1,7 +1,7 @@
 // Settings that cannot work in a static pod, which has no Secrets, ConfigMaps or claims.
 import { posix } from 'node:path';
-import type { ClusterConfig } from '../../../cluster-config/index.ts';
-import { when, type KeyProblem } from '../../../cluster-config/backup-checks.ts';
+import type { ClusterConfig } from '../../cluster-config/index.ts';
+import { when, type KeyProblem } from '../../cluster-config/backup-checks.ts';
 import { agentFlags, isWithin } from './manifest.ts';
 
 /**

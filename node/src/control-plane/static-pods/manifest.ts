@@ -1,13 +1,13 @@
 // The backup pod of a control plane node. It has a manifest of its own, which `kubeadm upgrade`
 // leaves alone, and keeps running while the member is stopped.
 import { posix } from 'node:path';
-import { KUBERNETES_DIR } from '../../../kubeadm/pod-flags.ts';
-import { BACKUP_POD, CREDENTIALS_FILE, STATE_DIR } from '../../../kubeadm/backup-settings.ts';
-import { urlOf } from '../../../backup/destinations/urls.ts';
-import { NODE_FILES_DIR } from '../../../kubeadm/node-files.ts';
-import type { ClusterConfig } from '../../../cluster-config/index.ts';
-import { destinationOf } from '../../../cluster-config/destination.ts';
-import { memberResources, resourcesOf } from '../../../cluster-config/sizing.ts';
+import { KUBERNETES_DIR } from '../../kubeadm/pod-flags.ts';
+import { BACKUP_POD, CREDENTIALS_FILE, STATE_DIR } from '../../kubeadm/backup-settings.ts';
+import { urlOf } from '../../backup/destinations/urls.ts';
+import { NODE_FILES_DIR } from '../../kubeadm/node-files.ts';
+import type { ClusterConfig } from '../../cluster-config/index.ts';
+import { destinationOf } from '../../cluster-config/destination.ts';
+import { memberResources, resourcesOf } from '../../cluster-config/sizing.ts';
 
 export const CONTAINER = 'backup-agent';
 

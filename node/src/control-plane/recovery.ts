@@ -3,13 +3,13 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { soleMember, type KubeadmMember } from '../../kubeadm/member.ts';
-import { BackupError } from '../../backup/errors.ts';
-import { isEtcdError, messageOf } from '../../base/index.ts';
-import { Client, type Login, type Member } from '../../client/index.ts';
-import { readNodeRecord, type RecordedMember } from '../../kubeadm/node-files.ts';
-import type { StateReport } from '../../wire/member-states.ts';
-import { parseInitialCluster } from '../../server/index.ts';
+import { soleMember, type KubeadmMember } from '../kubeadm/member.ts';
+import { BackupError } from '../backup/errors.ts';
+import { isEtcdError, messageOf } from '../base/index.ts';
+import { Client, type Login, type Member } from '../client/index.ts';
+import { readNodeRecord, type RecordedMember } from '../kubeadm/node-files.ts';
+import type { StateReport } from '../wire/member-states.ts';
+import { parseInitialCluster } from '../server/index.ts';
 
 /** The kubelet restarts a member that is not ready, with a back-off of up to five minutes. */
 const WAIT_MS = 10 * 60_000;

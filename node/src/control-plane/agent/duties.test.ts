@@ -1,6 +1,6 @@
 // Which of several nodes archives and takes backups, and when.
 import { describe, expect, test } from 'vitest';
-import { parseSchedule, type Schedule } from '../../../kubernetes/schedule.ts';
+import { parseSchedule, type Schedule } from '../../kubernetes/schedule.ts';
 import { ArchiverDuty, HANDOVER_MS, TAKEOVER_MS } from './archiver-duty.ts';
 import { BackupDuty, STANDBY_MS } from './backup-duty.ts';
 

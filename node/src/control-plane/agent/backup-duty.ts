@@ -1,8 +1,8 @@
 // Decides when this node takes a scheduled backup. The destination is the only record of what is
 // done, so a missed backup is made up for after a restart, and the other nodes step in only if the
 // leader's backup does not appear.
-import { backoffDelayMs } from '../../../base/pause.ts';
-import { nextRunMs, type Schedule } from '../../../kubernetes/schedule.ts';
+import { backoffDelayMs } from '../../base/pause.ts';
+import { nextRunMs, type Schedule } from '../../kubernetes/schedule.ts';
 
 /** Multiplied by the rank. */
 export const STANDBY_MS = 10 * 60_000;
