@@ -1,7 +1,8 @@
 // cert-manager objects. With `issuer: cert-manager`, they issue the certificates, and the
 // reconciler copies each to the Secret that pods mount once its CA is trusted.
 import { peerNames, serverNames } from '../../node/src/kubernetes/addresses.ts';
-import { clientUser, issuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
+import { issuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
+import { clientUser } from '../../node/src/server-flags/client-state.ts';
 import { runTimeMetadata } from '../../node/src/kubernetes/run-time-objects.ts';
 import { clientEntries } from '../../node/src/cluster-config/clients.ts';
 import { metadataOf, namesOf, releaseOf } from './names.ts';

@@ -81,7 +81,7 @@ const MODULES: Record<string, readonly string[]> = {
   'key-import': ['base', 'platform', 'client'],
   console: ['base', 'wire', 'platform', 'client', 'key-import'],
   terminal: ['base', 'wire', 'platform', 'server-flags', 'client'],
-  status: ['base', 'wire', 'platform', 'client', 'kubernetes', 'kubeadm'],
+  status: ['base', 'wire', 'platform', 'client', 'kubernetes', 'kubeadm', 'server-flags'],
   'cluster-config': ['base', 'platform', 'server-flags', 'kubernetes'],
   kubectl: [
     'base',

@@ -6,7 +6,7 @@ import { JSON_OUT, formatOf } from '../terminal/output.ts';
 import { ownMember } from './kubeadm/defaults.ts';
 import { CLIENT_GLOBALS, endpointsOf, tlsOf, withClient } from './ctl/session.ts';
 import { localCluster } from '../cluster-access/local-cluster.ts';
-import { readClientState } from '../kubernetes/client-state.ts';
+import { readClientState } from '../server-flags/client-state.ts';
 import type { StatusCondition } from '../kubernetes/reconciler-status.ts';
 import { workingDirectory } from '../platform/process/invocation.ts';
 import { TLS_DIR_VARIABLE } from './ctl/pod-access.ts';

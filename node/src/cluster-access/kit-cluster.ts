@@ -6,7 +6,7 @@ import type { TlsOptions } from '../client/index.ts';
 import type { KitFile } from '../cluster-config/index.ts';
 import { CLIENT_PORT, podHosts, serviceHost } from '../kubernetes/index.ts';
 import { POLICY_FILE, readTlsPolicies } from '../server-flags/tls-policy.ts';
-import { readLogin } from '../kubernetes/login-secret.ts';
+import { readLogin } from '../server-flags/login-secret.ts';
 import { secretFiles, type ClusterAccess } from './access.ts';
 
 const CLIENT_DIR = '/etc/binnacle/client';

@@ -5,7 +5,7 @@ import { isIPv6 } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { codeOf, messageOf } from '../base/index.ts';
 import { writeAtomically } from '../platform/atomic-file.ts';
-import { readLogin } from '../kubernetes/login-secret.ts';
+import { readLogin } from '../server-flags/login-secret.ts';
 import type { ClusterAccess } from './access.ts';
 
 interface LocalState {

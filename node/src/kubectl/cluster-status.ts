@@ -4,7 +4,7 @@ import { isReady, memberContainerOf } from '../kubernetes/index.ts';
 import { firstToExpire, pathOf } from '../platform/x509/path.ts';
 import { PEM_CERTIFICATE } from '../platform/x509/trust.ts';
 import { z } from 'zod';
-import { CLIENT_STATE_FILE, parseClientState } from '../kubernetes/client-state.ts';
+import { CLIENT_STATE_FILE, parseClientState } from '../server-flags/client-state.ts';
 import { memberSlices, zonesOf } from '../kubernetes/failure-domains.ts';
 import type { EndpointSlice } from '../kubernetes/types.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';

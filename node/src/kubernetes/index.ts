@@ -5,7 +5,6 @@ export * from './api.ts';
 export * from './bootstrap-deployment.ts';
 export * from './certificate-needs.ts';
 export * from './change-order.ts';
-export * from './client-state.ts';
 export * from './cluster-record.ts';
 export { KubernetesError, isKubernetesError } from './errors.ts';
 export * from './event-reasons.ts';

@@ -49,15 +49,6 @@ export interface KitClient {
   };
 }
 
-/** Each set of credentials has its own user, so deleting the user revokes a certificate. */
-export const clientUser = (client: string, serial: number): string =>
-  serial === 1 ? client : `${client}.${serial}`;
-
-export function splitClientUser(user: string): { client: string; serial: number } {
-  const [, client = user, serial = 1] = /^([^.]+)\.([2-9]|[1-9]\d{1,8})$/.exec(user) ?? [];
-  return { client, serial: Number(serial) };
-}
-
 /**
  * The Role that lets the job write a client's Secret. It owns the Secret, so a client that is
  * removed or gets another Secret name leaves none behind.

@@ -4,13 +4,13 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isEtcdError, messageOf } from '../base/index.ts';
+import type { KitClient } from '../kubernetes/index.ts';
 import {
   awaitingFirstPass,
   readClientState,
   writeClientState,
   type ClientState,
-  type KitClient,
-} from '../kubernetes/index.ts';
+} from '../server-flags/client-state.ts';
 import {
   AccountKeeper,
   SteppedDown,

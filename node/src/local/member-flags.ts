@@ -2,7 +2,7 @@
 import { isIPv6 } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { MAX_MEMBERS } from '../kubernetes/addresses.ts';
-import { readLogin } from '../kubernetes/login-secret.ts';
+import { readLogin } from '../server-flags/login-secret.ts';
 import {
   auditFlags,
   compactionFlags,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { serviceOf } from '../backup/destinations/urls.ts';
 import { messageOf } from '../base/index.ts';
 import { dataPaths } from '../server-flags/index.ts';
-import { readClientState } from '../kubernetes/index.ts';
+import { readClientState } from '../server-flags/client-state.ts';
 import { runRestore } from '../recovery/bootstrap-from/run-restore.ts';
 import type { ClusterConfig } from '../cluster-config/index.ts';
 import { hasClients } from '../cluster-config/clients.ts';

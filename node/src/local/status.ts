@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { agreedToken, formatId, isDrill, printable, promotionSummary } from '../base/index.ts';
 import { commandLineFor } from '../platform/index.ts';
-import { readClientState } from '../kubernetes/client-state.ts';
+import { readClientState } from '../server-flags/client-state.ts';
 import { clientStatuses } from '../status/clients.ts';
 import { stateLines } from '../status/report.ts';
 import { localArchiveState } from './archiver.ts';

@@ -2,13 +2,8 @@
 // The steps are those of docs/tasks/standby-clients.md.
 import { beforeEach, expect, test } from 'vitest';
 import type { KitFile } from '../cluster-config/index.ts';
-import {
-  CONFIG_MAPS,
-  RBAC_ROLES,
-  SECRETS,
-  clientRoleName,
-  writeClientState,
-} from '../kubernetes/index.ts';
+import { CONFIG_MAPS, RBAC_ROLES, SECRETS, clientRoleName } from '../kubernetes/index.ts';
+import { writeClientState } from '../server-flags/client-state.ts';
 import { CertificateTask } from './certificate-task.ts';
 import { readableCertificates } from '../rotation/certificates.ts';
 import { ClientJob } from './clients/job.ts';

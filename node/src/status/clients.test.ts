@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NO_CLIENT_STATE } from '../kubernetes/index.ts';
+import { NO_CLIENT_STATE } from '../server-flags/client-state.ts';
 import { testStatus } from '../kubernetes/testing/status.ts';
 import { clientFindings, clientStatuses } from './clients.ts';
 

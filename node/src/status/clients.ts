@@ -1,5 +1,5 @@
 // The state of each declared client, as its last check recorded it.
-import { REPORT_INTERVAL_MS, type ClientState } from '../kubernetes/client-state.ts';
+import { REPORT_INTERVAL_MS, type ClientState } from '../server-flags/client-state.ts';
 import { needsAttention, type StatusCondition } from '../kubernetes/reconciler-status.ts';
 import type { Finding } from './finding.ts';
 import { ageText } from '../base/humanize.ts';

@@ -12,12 +12,12 @@ import {
   CERTIFICATES,
   CONFIG_MAPS,
   KubernetesError,
-  parseClientState,
   RBAC_ROLES,
   SECRETS,
   clientRoleName,
   type KitClient,
 } from '../../../node/src/kubernetes/index.ts';
+import { parseClientState } from '../../../node/src/server-flags/client-state.ts';
 import { base64 } from '../../../node/src/rotation/act.ts';
 import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
 import { ClientTask } from '../../../node/src/reconcile/clients/task.ts';

@@ -2,7 +2,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import type { KitClient, Ledger } from '../../../node/src/kubernetes/index.ts';
+import type { KitClient } from '../../../node/src/kubernetes/index.ts';
+import type { Ledger } from '../../../node/src/server-flags/client-state.ts';
 import { accountOf, assignUsers } from '../../../node/src/reconcile/clients/accounts.ts';
 import { Ownership } from '../../../node/src/reconcile/clients/ownership.ts';
 import { grantOf, type Grant } from '../../../node/src/reconcile/clients/permissions.ts';

@@ -8,9 +8,9 @@ import {
   RBAC_ROLES,
   SECRETS,
   clientRoleName,
-  parseClientState,
   type KitClient,
 } from '../../../node/src/kubernetes/index.ts';
+import { parseClientState } from '../../../node/src/server-flags/client-state.ts';
 import { placeholderRecord, recordData } from '../../../node/src/kubernetes/cluster-record.ts';
 import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
 import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';

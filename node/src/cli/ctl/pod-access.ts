@@ -6,7 +6,7 @@ import { messageOf } from '../../base/index.ts';
 import type { Login, TlsOptions } from '../../client/index.ts';
 import { secretFiles } from '../../cluster-access/access.ts';
 import { CLIENT_PORT, LOCAL_HOST } from '../../kubernetes/addresses.ts';
-import { readLogin } from '../../kubernetes/login-secret.ts';
+import { readLogin } from '../../server-flags/login-secret.ts';
 import { tunnels } from '../../platform/tunnels.ts';
 import { readTlsPolicies, type TlsPolicy } from '../../server-flags/tls-policy.ts';
 import { UsageError } from '../../terminal/errors.ts';

@@ -1,6 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { NO_CLIENT_STATE, parseClientState, writeClientState } from '../../kubernetes/index.ts';
+import {
+  NO_CLIENT_STATE,
+  parseClientState,
+  writeClientState,
+} from '../../server-flags/client-state.ts';
 import { testClient } from '../../cluster-config/testing/kit.ts';
 import { assignUsers } from './accounts.ts';
 

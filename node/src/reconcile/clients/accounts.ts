@@ -4,6 +4,10 @@ import { isDeepStrictEqual } from 'node:util';
 import {
   PREFIX_LIMITS,
   RATE_LIMITS,
+  type KitClient,
+  type KitLimits,
+} from '../../kubernetes/index.ts';
+import {
   REPORT_INTERVAL_MS,
   REVOKED,
   clientUser,
@@ -11,9 +15,7 @@ import {
   splitClientUser,
   type ClientState,
   type Ledger,
-  type KitClient,
-  type KitLimits,
-} from '../../kubernetes/index.ts';
+} from '../../server-flags/client-state.ts';
 import { grantOf, type Grant } from './permissions.ts';
 
 /** Members allow compaction to users with this role (auth/identity.ts). */

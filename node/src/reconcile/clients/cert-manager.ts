@@ -12,13 +12,13 @@ import { observe, storedLeaf } from '../../rotation/objects.ts';
 import {
   CERTIFICATES,
   SECRETS,
-  clientUser,
   issuedSecretName,
   reissuedSecretName,
   runTimeMetadata,
   type KitClient,
   type ApplyingApi,
 } from '../../kubernetes/index.ts';
+import { clientUser } from '../../server-flags/client-state.ts';
 import type { Declaration } from './accounts.ts';
 import {
   ClientProblem,

@@ -3,13 +3,13 @@
 import type { KitFile } from '../../cluster-config/index.ts';
 import { commonNameOf } from '../../rotation/certificates.ts';
 import type { Snapshot } from '../../rotation/objects.ts';
+import type { ObjectApi } from '../../kubernetes/index.ts';
 import {
   CLIENT_STATE_FILE,
   awaitingFirstPass,
   parseClientState,
   writeClientState,
-  type ObjectApi,
-} from '../../kubernetes/index.ts';
+} from '../../server-flags/client-state.ts';
 import { ensureLogin, ensureSeed } from './passwords.ts';
 
 /**

@@ -3,7 +3,8 @@
 // difference instead of deleting a user or resetting a password. Revocations still apply.
 import { GrpcStatus, StatusError, formatId } from '../../base/index.ts';
 import type { Client } from '../../client/index.ts';
-import { REVOKED, splitClientUser, type KitClient, type Ledger } from '../../kubernetes/index.ts';
+import type { KitClient } from '../../kubernetes/index.ts';
+import { REVOKED, splitClientUser, type Ledger } from '../../server-flags/client-state.ts';
 import type { Account, Problem } from './accounts.ts';
 import type { Ownership } from './ownership.ts';
 import { ROOT } from './store.ts';

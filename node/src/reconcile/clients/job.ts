@@ -9,19 +9,21 @@ import { kitConfigMap, recordConfigMap } from '../../kubernetes/object-names.ts'
 import { isPlaceholder, observe, readPolicyMaps } from '../../rotation/objects.ts';
 import { newestKit } from '../configuration.ts';
 import {
-  CLIENT_STATE_FILE,
   CONFIG_MAPS,
-  awaitingFirstPass,
   isKubernetesError,
   isStandby,
-  mergeLedgers,
-  parseClientState,
   parseRecord,
-  writeClientState,
-  type ClientState,
   type ConfigMap,
   type ApplyingApi,
 } from '../../kubernetes/index.ts';
+import {
+  CLIENT_STATE_FILE,
+  awaitingFirstPass,
+  mergeLedgers,
+  parseClientState,
+  writeClientState,
+  type ClientState,
+} from '../../server-flags/client-state.ts';
 import type { Policy } from '../../rotation/policy.ts';
 import { graceMs } from '../client-grace.ts';
 import type { TaskDeps, TaskOptions } from '../task.ts';

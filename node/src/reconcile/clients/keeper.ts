@@ -1,7 +1,7 @@
 // Keeps a store's accounts in sync over many passes, and tells configuration changes from drift.
 import { isEtcdError } from '../../base/index.ts';
 import { Client, type ClientOptions } from '../../client/index.ts';
-import { mergeLedgers, type ClientState } from '../../kubernetes/index.ts';
+import { mergeLedgers, type ClientState } from '../../server-flags/client-state.ts';
 import {
   accountOf,
   assignUsers,

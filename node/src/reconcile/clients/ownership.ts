@@ -8,13 +8,8 @@ import {
   managedSerial,
   type ManagedKind,
 } from '../../base/index.ts';
-import {
-  PREFIX_LIMITS,
-  RATE_LIMITS,
-  mergeLedgers,
-  splitClientUser,
-  type Ledger,
-} from '../../kubernetes/index.ts';
+import { PREFIX_LIMITS, RATE_LIMITS } from '../../kubernetes/index.ts';
+import { mergeLedgers, splitClientUser, type Ledger } from '../../server-flags/client-state.ts';
 import { ROOT, type AdminClient } from './store.ts';
 
 export class Ownership {

@@ -1,7 +1,7 @@
 // Makes the store's users, roles and limits match the accounts. Access is revoked before any is
 // granted, and every write is safe to interrupt.
 import { bytesFromLatin1, printable } from '../../base/index.ts';
-import type { Ledger } from '../../kubernetes/index.ts';
+import type { Ledger } from '../../server-flags/client-state.ts';
 import type { Account } from './accounts.ts';
 import type { Ownership } from './ownership.ts';
 import { nextRoleChange, type Grant, type RoleChange } from './permissions.ts';

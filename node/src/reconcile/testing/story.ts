@@ -2,16 +2,18 @@
 import assert from 'node:assert/strict';
 import type { KitFile, KitTls } from '../../cluster-config/index.ts';
 import {
-  CLIENT_STATE_FILE,
   CONFIG_MAPS,
   RBAC_ROLES,
   SECRETS,
   clientRoleName,
+  type Secret,
+} from '../../kubernetes/index.ts';
+import {
+  CLIENT_STATE_FILE,
   mergeLedgers,
   parseClientState,
   writeClientState,
-  type Secret,
-} from '../../kubernetes/index.ts';
+} from '../../server-flags/client-state.ts';
 import { commonNameOf } from '../../rotation/certificates.ts';
 import { assignUsers } from '../clients/accounts.ts';
 import { declarationOf } from '../clients/cert-manager.ts';

@@ -13,7 +13,7 @@ import {
   utf8FromText,
 } from '../../base/index.ts';
 import type { Login } from '../../client/index.ts';
-import { REVOKED, type Ledger } from '../../kubernetes/index.ts';
+import { REVOKED, type Ledger } from '../../server-flags/client-state.ts';
 import type { Accounts } from '../../wire/gen/archive.ts';
 import { Permission } from '../../wire/gen/auth.ts';
 import type { AuthSummary } from '../point-in-time/restored-state.ts';

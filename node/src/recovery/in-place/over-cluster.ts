@@ -5,7 +5,8 @@ import { highestRevision, isOwnedBy, surveyMembers } from '../../backup/index.ts
 import { issuedRevisions } from '../../backup/issued-revisions.ts';
 import { parseInstallation } from '../../base/index.ts';
 import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
-import { KubernetesApi, readClientState } from '../../kubernetes/index.ts';
+import { KubernetesApi } from '../../kubernetes/index.ts';
+import { readClientState } from '../../server-flags/client-state.ts';
 import { readPemFileSync } from '../../platform/user-files.ts';
 import type { Accounts } from '../../wire/gen/archive.ts';
 import {

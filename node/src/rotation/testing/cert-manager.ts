@@ -4,12 +4,12 @@ import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CERTIFICATES,
   SECRETS,
-  clientUser,
   issuedSecretName,
   runTimeMetadata,
   type Certificate,
   type Secret,
 } from '../../kubernetes/index.ts';
+import { clientUser } from '../../server-flags/client-state.ts';
 import { createAuthority, readAuthority, renewAuthority, type Pair } from '../../pki/index.ts';
 import { pathOf } from '../../platform/x509/path.ts';
 import { base64 } from '../act.ts';

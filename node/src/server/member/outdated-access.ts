@@ -12,8 +12,8 @@ import {
   latin1FromBytes,
   managedSerial,
 } from '../../base/index.ts';
-import { readClientState } from '../../kubernetes/client-state.ts';
-import { readLogin } from '../../kubernetes/login-secret.ts';
+import { readClientState } from '../../server-flags/client-state.ts';
+import { readLogin } from '../../server-flags/login-secret.ts';
 
 const OUTDATED =
   "access is suspended: the store's users are missing or older than the declared clients; it resumes when they have been checked";

@@ -3,12 +3,20 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codeOf } from '../base/index.ts';
-import { clientUser, splitClientUser } from './kit-clients.ts';
 
 export const CLIENT_STATE_FILE = 'clients.json';
 /** How often an unchanged report is written again, to show that the checks still run. */
 export const REPORT_INTERVAL_MS = 5 * 60_000;
 export const REVOKED = 0;
+
+/** Each set of credentials has its own user, so deleting the user revokes a certificate. */
+export const clientUser = (client: string, serial: number): string =>
+  serial === 1 ? client : `${client}.${serial}`;
+
+export function splitClientUser(user: string): { client: string; serial: number } {
+  const [, client = user, serial = 1] = /^([^.]+)\.([2-9]|[1-9]\d{1,8})$/.exec(user) ?? [];
+  return { client, serial: Number(serial) };
+}
 
 /**
  * By user: the lowest credentialGeneration that it has had, or REVOKED. Entries are never removed
