@@ -2,6 +2,7 @@
 // codes.
 import { existsSync, writeFileSync } from 'node:fs';
 import { isDiskFull, messageOf, printableLines } from '../base/index.ts';
+import { configOnNode } from '../kubeadm/startup.ts';
 import {
   createLogger,
   feedWatchdog,
@@ -181,7 +182,13 @@ async function startIn(
   };
   const isReadOnly = isReadOnlyCopy();
   const disk = isReadOnly ? new OverlayDisk() : undefined;
-  return startMember(config, logger, end, { discover, beforeServing, isReadOnly, disk });
+  return startMember(config, logger, end, {
+    discover,
+    beforeOpening: configOnNode,
+    beforeServing,
+    isReadOnly,
+    disk,
+  });
 }
 
 /** Returns undefined after printing the help or the version. */

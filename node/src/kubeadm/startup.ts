@@ -28,7 +28,7 @@ export interface NodeDeps {
   readonly logger: Logger;
   readonly findData: () => Promise<'none' | 'unbegun' | 'database' | 'data'>;
   readonly membersAt: (peerUrl: string) => Promise<readonly ListedMember[]>;
-  readonly startup: { isDataLost: boolean };
+  readonly reportDataLost: (isLost: boolean) => void;
   /** `onRestore` restarts the process. */
   readonly end: { readonly onRestore?: () => void };
 }
@@ -66,13 +66,13 @@ function isSecondStore({ advertisePeerUrls }: ServerConfig, files: NodeFiles): b
 }
 
 async function recovered(deps: NodeDeps, files: NodeFiles): Promise<Partial<ServerConfig>> {
-  const { config, world, logger, startup } = deps;
+  const { config, world, logger, reportDataLost } = deps;
   const configured = [...parseInitialCluster(config.initialCluster).values()].flat();
   try {
     for (let polls = 0; !existsSync(files.restored); polls++) {
       const record = readNodeRecord(files);
       if (record === undefined) return {};
-      startup.isDataLost = true;
+      reportDataLost(true);
       const recorded = record.peers?.flatMap(({ peerUrls }) => peerUrls) ?? [];
       const urls = [...new Set([...recorded, ...configured])];
       const invitations = await Promise.all(urls.map((url) => invitationFrom(deps, url)));
@@ -86,7 +86,7 @@ async function recovered(deps: NodeDeps, files: NodeFiles): Promise<Partial<Serv
       await pause(world.clock, POLL_MS);
     }
   } finally {
-    startup.isDataLost = false;
+    reportDataLost(false);
   }
   await installRestored(deps, files);
   return {};

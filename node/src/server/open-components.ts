@@ -1,26 +1,20 @@
 // Builds a member and its components. Nothing starts or listens yet.
 import type { Logger, World } from '../base/index.ts';
-import { httpRequester } from '../peer/index.ts';
 import { realWorld } from '../platform/index.ts';
-import { Wal } from '../storage/index.ts';
 import { registerArchiveMetrics, registerRoleMetrics } from './archive/metrics.ts';
 import { usageObservers, type Audit } from '../policy/index.ts';
 import { registerBackupMetrics, type Tracing } from '../diagnostics/index.ts';
 import { registerCertificateMetrics } from './metrics/certificate-metrics.ts';
-import { peerTlsOf } from '../tls/index.ts';
-import { allListenUrls, dataPaths, type ServerConfig } from '../server-flags/index.ts';
+import { dataPaths, type ServerConfig } from '../server-flags/index.ts';
 import { registerDataCheckMetrics } from '../integrity/index.ts';
 import { membersFromJson } from '../apply/index.ts';
 import { findData } from './data-dir/found-data.ts';
-import { configOnNode } from '../kubeadm/startup.ts';
 import { PEER_ROUTES } from '../wire/peer-routes.ts';
 import { BackgroundTasks } from './background/background-tasks.ts';
 import { Member } from './member/member.ts';
 import { Metrics } from './metrics/metrics.ts';
 import { assertNoOldPeers } from './migration/old-peers.ts';
 import { openMember, type OpenMemberOptions } from './open-member.ts';
-import { PeerCalls } from './peer-api/peer-calls.ts';
-import { assertPortsFree } from './ports/port-check.ts';
 import { SpaceManager } from './space/manager.ts';
 import { connectPeers } from './connect-peers.ts';
 import type { StartArgs } from './start-args.ts';
@@ -29,25 +23,12 @@ import type { StartArgs } from './start-args.ts';
 export type Components = Awaited<ReturnType<typeof openComponents>>;
 
 export async function openComponents(args: StartArgs) {
-  const { config, logger, end, certificates, extras } = args;
+  const { config, logger, end, certificates, extras, peerTls, calls, startup, opened } = args;
   const world = realWorld(extras.disk);
-  await assertPortsFree(allListenUrls(config));
-  const isNew = !(await Wal.exists(world.disk, dataPaths(config).walDir));
-  const peerTls = peerTlsOf(config, certificates, isNew);
-  const calls = new PeerCalls(httpRequester(peerTls), 5_000 + 2 * config.electionTimeoutMs);
-  args.startup.calls = calls;
   const metrics = new Metrics(config.metrics);
   const forUsage = usageObservers(world, config.usageDepth);
   const options: OpenMemberOptions = {
-    config: await configOnNode({
-      config,
-      world,
-      logger,
-      startup: args.startup,
-      end,
-      findData: () => findData(world, dataPaths(config), logger),
-      membersAt: async (url) => membersFromJson((await calls.get(url, PEER_ROUTES.members)).body),
-    }),
+    config: await configToOpen(args, world),
     world,
     logger,
     end,
@@ -56,7 +37,7 @@ export async function openComponents(args: StartArgs) {
     knownPeers: extras.knownPeers,
     discover: extras.discover,
     onDamaged: (reason) => {
-      args.startup.damage = reason;
+      startup.reportDamage(reason);
       extras.report?.('DataCorrupt', reason);
     },
     onRebuilt: (reason) => extras.report?.('DataRebuilt', reason),
@@ -67,8 +48,10 @@ export async function openComponents(args: StartArgs) {
     onCommit: (durationMs) => metrics.commitSeconds.observe(durationMs / 1000),
   };
   const { member, boot, lock } = await openMember(options, forUsage);
+  opened.defer(() => lock.release());
   await assertNoOldPeers(boot, calls);
   const audit = await openAudit(member, metrics);
+  opened.defer(() => audit?.close());
   metrics.follow(member, boot);
   registerCertificateMetrics(metrics.registry, certificates);
   const { backupStatusFile } = member.config;
@@ -81,7 +64,7 @@ export async function openComponents(args: StartArgs) {
     onNoMajority: (reason) => extras.report?.('DataNoMajority', reason),
     onFatal: end.onFatal,
   });
-  const peers = connectPeers({ ...args, member, boot, tasks, calls, metrics, audit, tls: peerTls });
+  const peers = connectPeers({ ...args, member, boot, tasks, metrics, audit, tls: peerTls });
   if (config.autoDefragment)
     tasks.add(
       new SpaceManager({
@@ -95,7 +78,25 @@ export async function openComponents(args: StartArgs) {
   registerRoleMetrics(metrics.registry, member);
   if (tasks.integrity) registerDataCheckMetrics(metrics.registry, member, tasks.integrity);
   const tracing = await openTracing(config, world, logger, metrics);
-  return { ...peers, member, lock, tasks, forUsage, calls, metrics, tracing, audit, copyReady };
+  opened.defer(async () => {
+    peers.router.stop();
+    await Promise.all([peers.transport.stop(100), tracing?.close()]);
+  });
+  return { ...peers, member, tasks, forUsage, calls, metrics, tracing, audit, copyReady };
+}
+
+async function configToOpen(args: StartArgs, world: World): Promise<ServerConfig> {
+  const { config, logger, end, extras, calls, startup } = args;
+  if (extras.beforeOpening === undefined) return config;
+  return extras.beforeOpening({
+    config,
+    world,
+    logger,
+    end,
+    findData: () => findData(world, dataPaths(config), logger),
+    membersAt: async (url) => membersFromJson((await calls.get(url, PEER_ROUTES.members)).body),
+    reportDataLost: (isLost) => startup.reportDataLost(isLost),
+  });
 }
 
 /** Loads the tracing code only if tracing is enabled. */

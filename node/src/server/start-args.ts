@@ -1,14 +1,16 @@
 // What the command that starts a member passes to it.
-import type { Disk, Logger } from '../base/index.ts';
+import type { Disk, Logger, World } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
-import type { EventReason } from '../kubernetes/index.ts';
 import type { Endpoint } from '../peer/index.ts';
-import type { Certificates } from '../tls/index.ts';
+import type { Certificates, peerTlsOf } from '../tls/index.ts';
 import type { Discover, ServerConfig } from '../server-flags/index.ts';
 import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
-import { Member } from './member/member.ts';
+import type { findData } from './data-dir/found-data.ts';
+import type { Member } from './member/member.ts';
 import type { MemberExitHooks } from './open-member.ts';
-import { Startup } from './states/startup.ts';
+import type { PeerCalls } from './peer-api/peer-calls.ts';
+import type { SpaceEvent } from './space/manager.ts';
+import type { Startup } from './states/startup.ts';
 
 export interface ProcessExitHooks extends MemberExitHooks {
   /**
@@ -18,6 +20,20 @@ export interface ProcessExitHooks extends MemberExitHooks {
   readonly onRestore?: () => void;
   /** The member has stopped to replace its damaged database. Start it again. */
   readonly onQuarantined?: () => void;
+}
+
+type MemberEvent = 'DataCorrupt' | 'DataRebuilt' | 'DataNoMajority' | SpaceEvent;
+
+/** A member that has not opened its data directory yet. */
+export interface UnopenedMember {
+  readonly config: ServerConfig;
+  readonly world: World;
+  readonly logger: Logger;
+  readonly end: ProcessExitHooks;
+  readonly findData: () => ReturnType<typeof findData>;
+  readonly membersAt: (peerUrl: string) => Promise<readonly ClusterMember[]>;
+  /** Reports whether the member is waiting because its data is lost. */
+  readonly reportDataLost: (isLost: boolean) => void;
 }
 
 /** Optional inputs from the command that starts the member. */
@@ -35,6 +51,8 @@ export interface StartExtras {
    * --initial-cluster format.
    */
   readonly discover?: Discover | undefined;
+  /** Resolves when the member may open its data, with the settings to open it with. */
+  readonly beforeOpening?: (member: UnopenedMember) => Promise<ServerConfig>;
   /** Clients may only read. */
   readonly isReadOnly?: boolean;
   /** Replaces the real disk. */
@@ -49,7 +67,7 @@ export interface StartExtras {
   /**
    * Receives the reports of the data check and automatic defragmentation, which are also logged.
    */
-  readonly report?: ((reason: EventReason, message: string) => void) | undefined;
+  readonly report?: ((reason: MemberEvent, message: string) => void) | undefined;
 }
 
 export interface StartArgs {
@@ -58,5 +76,9 @@ export interface StartArgs {
   readonly end: ProcessExitHooks;
   readonly certificates: Certificates;
   readonly extras: StartExtras;
+  readonly peerTls: ReturnType<typeof peerTlsOf>;
+  readonly calls: PeerCalls;
   readonly startup: Startup;
+  /** Closes what the stages have opened, in reverse order, once the member has stopped. */
+  readonly opened: AsyncDisposableStack;
 }

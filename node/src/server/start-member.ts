@@ -1,6 +1,8 @@
 // Starts and stops a member's components in the correct order.
-import { formatId, type Logger } from '../base/index.ts';
+import { formatId, type Logger, type World } from '../base/index.ts';
 import { healthService, HealthStatus } from '../api/index.ts';
+import { httpRequester } from '../peer/index.ts';
+import { Wal } from '../storage/index.ts';
 import type { HttpHandler } from '../rpc/index.ts';
 import { realWorld, notifyServiceManager } from '../platform/index.ts';
 import { archiveService } from './archive/service.ts';
@@ -8,10 +10,18 @@ import { stepDownAsSuperseded } from './archive/step-down.ts';
 import { Usage } from '../policy/index.ts';
 import { prepareProfiles, registerGauge } from '../diagnostics/index.ts';
 import { defragmentAtStart } from './background/defragment-at-start.ts';
-import { openCertificates, type Certificates } from '../tls/index.ts';
+import { openCertificates, peerTlsOf, type Certificates } from '../tls/index.ts';
 import { ClientPorts } from './ports/client-ports.ts';
-import { BINNACLE_VERSION, ETCD_VERSION, type ServerConfig } from '../server-flags/index.ts';
+import {
+  BINNACLE_VERSION,
+  ETCD_VERSION,
+  allListenUrls,
+  dataPaths,
+  type ServerConfig,
+} from '../server-flags/index.ts';
 import { LeaseForwarder } from './peer-api/lease-forwarder.ts';
+import { PeerCalls } from './peer-api/peer-calls.ts';
+import { assertPortsFree } from './ports/port-check.ts';
 import { Member } from './member/member.ts';
 import { registerRoutingMetrics } from './metrics/routing-metrics.ts';
 import { Metrics } from './metrics/metrics.ts';
@@ -69,23 +79,56 @@ export async function startMember(
 ): Promise<RunningMember> {
   logStart(config, logger);
   await prepareProfiles(config, logger);
-  const certificates = extras.certificates ?? (await openCertificates(config, logger));
+  // A start that fails closes nothing, because its process exits.
+  const opened = new AsyncDisposableStack();
+  const certificates =
+    extras.certificates ??
+    opened.adopt(await openCertificates(config, logger), (own) => own.close());
   await certificates.live?.waitUntilReady(logger);
+  await assertPortsFree(allListenUrls(config));
   const world = realWorld(extras.disk);
-  const startup = new Startup(config, world, logger, certificates);
+  const { peerTls, calls } = await peerClient(config, world, certificates);
+  opened.defer(() => calls.close());
+  const startup = new Startup({ config, world, logger, certificates, calls });
   const hooks = { ...end, onFatal: startup.reportingDivergence(end.onFatal) };
+  const args = {
+    config,
+    logger,
+    end: hooks,
+    certificates,
+    extras,
+    peerTls,
+    calls,
+    startup,
+    opened,
+  };
   try {
-    return await run({ config, logger, end: hooks, certificates, extras, startup });
+    const components = await openComponents(args);
+    const joined = await joinPeers(components, args);
+    return serveClients(components, joined, args);
   } catch (error) {
     await startup.failed(error);
     throw error;
   }
 }
 
-async function run(args: StartArgs): Promise<RunningMember> {
-  const { config, end, certificates, extras, startup } = args;
-  const components = await openComponents(args);
-  const { member, tasks, calls, metrics, transport, router, tracing, audit, lock } = components;
+async function peerClient(config: ServerConfig, { disk }: World, certificates: Certificates) {
+  const isNew = !(await Wal.exists(disk, dataPaths(config).walDir));
+  const peerTls = peerTlsOf(config, certificates, isNew);
+  const calls = new PeerCalls(httpRequester(peerTls), 5_000 + 2 * config.electionTimeoutMs);
+  return { peerTls, calls };
+}
+
+/** A member that takes part in Raft, and does not accept clients yet. */
+interface Joined {
+  readonly health: HealthStatus;
+  readonly ports: ClientPorts;
+  readonly ownUrls: ReturnType<typeof watchTlsPolicy>;
+}
+
+async function joinPeers(components: Components, args: StartArgs): Promise<Joined> {
+  const { config, certificates, startup } = args;
+  const { member, tasks, transport, router } = components;
   await transport.listen(config.listenPeerUrls);
   const peersHadTime = awaitPeers(member);
   await tasks.checkBeforeServing();
@@ -95,10 +138,16 @@ async function run(args: StartArgs): Promise<RunningMember> {
   await ports.start();
   await peersHadTime;
   member.start(router);
-  startup.member = member;
-  startup.transport = transport;
+  startup.reportStarted({ member, transport });
   tasks.start();
-  const ownUrls = watchTlsPolicy(components, ports, certificates);
+  return { health, ports, ownUrls: watchTlsPolicy(components, ports, certificates) };
+}
+
+/** Returns at once. The ports open when the member has published its URLs and is admitted. */
+function serveClients(components: Components, joined: Joined, args: StartArgs): RunningMember {
+  const { config, end, certificates, extras, startup, opened } = args;
+  const { member, tasks, metrics, audit } = components;
+  const { health, ports, ownUrls } = joined;
 
   let stopping: Promise<void> | undefined;
   const stop = async (transferLeadership?: boolean): Promise<void> => {
@@ -107,12 +156,7 @@ async function run(args: StartArgs): Promise<RunningMember> {
     ownUrls?.stop();
     const ending = member.stop(transferLeadership);
     await Promise.all([startup.port.close(), ports.close(), ending]);
-    router.stop();
-    await Promise.all([transport.stop(100), tracing?.close()]);
-    await audit?.close();
-    calls.close();
-    if (extras.certificates === undefined) certificates.close();
-    await lock.release();
+    await opened.disposeAsync();
   };
   let isServing = false;
   const running: RunningMember = {
@@ -138,11 +182,11 @@ async function run(args: StartArgs): Promise<RunningMember> {
   const clientUrls = () => advertisedUrls(config, certificates.live).client;
   publish(member, clientUrls, () => stopping !== undefined)
     .then(async () => {
-      startup.phase = 'admission';
+      startup.enter('admission');
       if (stopping !== undefined || !(await isAdmitted(member, extras))) return;
       await startup.port.close();
       if (stopping !== undefined) return;
-      startup.phase = 'serving';
+      startup.enter('serving');
       ownUrls?.check();
       await ports.listen();
       isServing = true;
@@ -178,7 +222,7 @@ function clientPorts(
     metrics.registry,
     'binnacle_server_started',
     '0 while this member catches up after its start, or waits for a restore or the start check. 1 once it accepts clients.',
-    () => Number(startup.phase === 'serving'),
+    () => Number(startup.isServing),
   );
   const ports = new ClientPorts({
     failover,

@@ -3,13 +3,15 @@
 import type { Registry } from 'prom-client';
 import { EtcdError, formatId, sizeText, type MemberId, type Timer } from '../../base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
-import type { EventReason } from '../../kubernetes/index.ts';
 import { AlarmAction, AlarmRequest, AlarmType, CompactionRequest } from '../../wire/gen/rpc.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { beginDefragmentation, spaceOf } from './endpoints.ts';
 import { spaceCounters, type SpaceCounters } from './metrics.ts';
 import { planSpace, type SpaceStep, type SpaceView } from './plan.ts';
+
+export type SpaceEvent =
+  'HistoryCompacted' | 'Defragmenting' | 'DatabaseFull' | 'SpaceRecovered' | 'SpaceRecoveryBlocked';
 
 const INTERVAL_MS = 10_000;
 /** The interval during a NOSPACE alarm. */
@@ -25,7 +27,7 @@ export interface SpaceManagerDeps {
   readonly calls: Pick<PeerCalls, 'space' | 'defragment'>;
   readonly registry: Registry;
   /** Receives actions and problems, which are also logged. */
-  readonly report: ((reason: EventReason, message: string) => void) | undefined;
+  readonly report: ((reason: SpaceEvent, message: string) => void) | undefined;
 }
 
 export class SpaceManager {
@@ -209,12 +211,12 @@ export class SpaceManager {
     return this.deps.member.membership.get(id)?.name || formatId(id);
   }
 
-  private info(code: EventReason, message: string): void {
+  private info(code: SpaceEvent, message: string): void {
     this.deps.member.logger.info(message, { code });
     this.deps.report?.(code, message);
   }
 
-  private warn(code: EventReason, message: string): void {
+  private warn(code: SpaceEvent, message: string): void {
     const { logger, world } = this.deps.member;
     const atMs = world.clock.monotonicMs();
     if (message === this.warned.message && atMs - this.warned.atMs < WARNING_INTERVAL_MS) return;

@@ -11,28 +11,54 @@ import type { Certificates } from '../../tls/certificates.ts';
 import { stateReport, type Phase } from './report.ts';
 import { StartupPort } from './startup-port.ts';
 
+interface StartupDeps {
+  readonly config: ServerConfig;
+  readonly world: World;
+  readonly logger: Logger;
+  readonly certificates: Certificates;
+  readonly calls: PeerCalls;
+}
+
+interface Started {
+  readonly member: Member;
+  readonly transport: Pick<PeerTransport, 'certificateErrors'>;
+}
+
 export class Startup {
   readonly port: StartupPort;
+  private readonly deps: StartupDeps;
   /** Undefined while the member is loading its data. */
-  member: Member | undefined;
-  /** Set together with `member`. */
-  transport: Pick<PeerTransport, 'certificateErrors'> | undefined;
-  /** Undefined until the peer certificates are loaded. */
-  calls: PeerCalls | undefined;
+  private started: Started | undefined;
   /** Set if the database could not be opened. */
-  damage = '';
-  isDataLost = false;
-  phase: Phase = 'joining';
-  private readonly config: ServerConfig;
-  private readonly world: World;
-  private readonly logger: Logger;
+  private damage = '';
+  private isDataLost = false;
+  private phase: Phase = 'joining';
 
-  constructor(config: ServerConfig, world: World, logger: Logger, certificates: Certificates) {
-    this.config = config;
-    this.world = world;
-    this.logger = logger;
+  constructor(deps: StartupDeps) {
+    const { config, world, logger, certificates } = deps;
+    this.deps = deps;
     const report = () => this.report();
     this.port = new StartupPort({ config, clock: world.clock, logger, certificates, report });
+  }
+
+  get isServing(): boolean {
+    return this.phase === 'serving';
+  }
+
+  reportDataLost(isLost: boolean): void {
+    this.isDataLost = isLost;
+  }
+
+  reportDamage(reason: string): void {
+    this.damage = reason;
+  }
+
+  reportStarted(started: Started): void {
+    this.started = started;
+  }
+
+  enter(phase: Phase): void {
+    this.phase = phase;
   }
 
   async failed(error: unknown): Promise<void> {
@@ -50,26 +76,27 @@ export class Startup {
   }
 
   private async reportExit(error: unknown): Promise<void> {
-    const { config, world, logger, calls, member } = this;
-    if (calls === undefined) return;
-    await reportExit({ config, world, logger, calls, membership: member?.membership }, error);
+    const { config, world, logger, calls } = this.deps;
+    const membership = this.started?.member.membership;
+    await reportExit({ config, world, logger, calls, membership }, error);
   }
 
   async report(): Promise<StateReport> {
-    const certificateErrors = this.transport?.certificateErrors() ?? [];
+    const certificateErrors = this.started?.transport.certificateErrors() ?? [];
     return {
       ...(await this.states()),
       ...(certificateErrors.length > 0 && { certificateErrors }),
-      nowMs: this.world.clock.wallMs(),
+      nowMs: this.deps.world.clock.wallMs(),
     };
   }
 
   private async states(): Promise<StateReport> {
-    if (this.member !== undefined) return stateReport(this.member, this.phase);
-    const mark = await new Quarantine(this.world, this.config).current();
+    if (this.started !== undefined) return stateReport(this.started.member, this.phase);
+    const { world, config } = this.deps;
+    const mark = await new Quarantine(world, config).current();
     const code = mark === undefined && this.damage === '' ? 'loading' : 'rebuilding';
     return {
-      name: this.config.name,
+      name: config.name,
       memberId: '',
       states: [{ code: this.isDataLost ? 'data-lost' : code, detail: this.damage }],
       stoppedPeers: [],
