@@ -23,7 +23,7 @@ export async function listMarkers(destination: Destination): Promise<Map<string,
     'bootstrap.',
   )) {
     const marker = MARKER.exec(name)?.[1];
-    if (marker !== undefined) markers.set(marker, [...(markers.get(marker) ?? []), name]);
+    if (marker !== undefined) markers.getOrInsert(marker, []).push(name);
   }
   return markers;
 }

@@ -143,11 +143,7 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-export function hexFromBytes(bytes: Uint8Array): string {
-  let text = '';
-  for (const byte of bytes) text += byte.toString(16).padStart(2, '0');
-  return text;
-}
+export const hexFromBytes = (bytes: Uint8Array): string => bytes.toHex();
 
 /** The keys that a request selects, in the form of etcd's API. */
 export interface KeyRange {

@@ -17,7 +17,7 @@ export async function keyResponse(
   const [kv] = (await reads.range(parameters.key('key'), { signal }, view)).kvs;
   if (kv === undefined) return view;
   const form = parameters.has('form') ? parameters.choice('form', FORMS) : undefined;
-  const base64 = Buffer.from(kv.value).toString('base64');
+  const base64 = kv.value.toBase64();
   return { ...view, stored: { ...factsOf(kv), ...(await showValue(kv.value, form)), base64 } };
 }
 

@@ -70,8 +70,13 @@ function sizeFor(sizes: Map<string, Size>, { key }: KeyValue, from: number): Siz
   const second = first < 0 ? first : key.indexOf(SLASH, first + 2);
   const slash = second < 0 ? first : second;
   const name = keyText(slash < 0 ? key : key.subarray(0, slash + 1));
-  const size = sizes.get(name) ?? { prefix: name, isKey: slash < 0, keys: 0, bytes: 0, writes: 0 };
-  sizes.set(name, size);
+  const size = sizes.getOrInsert(name, {
+    prefix: name,
+    isKey: slash < 0,
+    keys: 0,
+    bytes: 0,
+    writes: 0,
+  });
   return size;
 }
 

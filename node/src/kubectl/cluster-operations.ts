@@ -1,4 +1,4 @@
-// Status, backup and restore operations on Kubernetes, shared by the kit and the kubectl plugin.
+// Status, backup and restore operations on Kubernetes.
 import { printableLines } from '../base/index.ts';
 import { planIn } from '../kubernetes/plan-line.ts';
 import { Problem } from '../terminal/problem.ts';

@@ -12,7 +12,7 @@ export interface Screen {
 
 /**
  * Output can quote Events, logs and names from the cluster, so all escape sequences except the
- * kit's colors are escaped.
+ * plugin's colors are escaped.
  */
 const printableWithColors = (text: string): string =>
   printableLines(text).replaceAll(/\\u001b(?=\[(?:[012]|22|3\d)m)/g, '\x1b');

@@ -1,4 +1,4 @@
-// Explains why pods are not running and how to fix it. The kit, the kubectl plugin and doctor pass
+// Explains why pods are not running and how to fix it. The reconciler, the plugin and doctor pass
 // in the objects that they read.
 import { bootstrapName } from './bootstrap-deployment.ts';
 import type { Condition, ObjectMeta, ContainerStatus } from './types.ts';

@@ -63,7 +63,7 @@ describe('the live table', () => {
     const plain = renderTable(model, { width: 100, color: false });
     const colored = renderTable(model, { width: 100, color: true });
     expect(plain.join('')).not.toContain('\x1b');
-    expect(colored.join('\n')).toContain('\x1b[32mleader\x1b[0m');
+    expect(colored.join('\n')).toContain('\x1b[32mleader\x1b[39m');
     // eslint-disable-next-line no-control-regex -- what is taken away is a control sequence
     expect(colored.map((line) => line.replaceAll(/\x1b\[\d+m/g, ''))).toEqual(plain);
   });

@@ -31,13 +31,10 @@ const MAX_CACHED = 256;
 export function cached<Args extends string[], T>(
   compute: (...texts: Args) => T,
 ): (...texts: Args) => T {
-  const results = new Map<string, { readonly value: T }>();
+  const results = new Map<string, T>();
   return (...texts) => {
     if (results.size >= MAX_CACHED) results.clear();
-    const key = texts.join('\0');
-    const result = results.get(key) ?? { value: compute(...texts) };
-    results.set(key, result);
-    return result.value;
+    return results.getOrInsertComputed(texts.join('\0'), () => compute(...texts));
   };
 }
 

@@ -235,7 +235,7 @@ export function parseInitialCluster(text: string): Map<string, string[]> {
     if (at < 1 || name === '' || url === '')
       throw new ConfigError(`--initial-cluster: ${JSON.stringify(part)} is not NAME=URL`);
     checkUrl('initial-cluster', url);
-    members.set(name, [...(members.get(name) ?? []), url]);
+    members.getOrInsert(name, []).push(url);
   }
   const urls = [...members.values()].flat();
   const repeated = urls.find((url, at) => urls.indexOf(url) !== at);

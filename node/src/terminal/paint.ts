@@ -1,8 +1,7 @@
 // Colors and emphasis on a terminal.
+import { styleText } from 'node:util';
 
-const CODES = { bold: 1, dim: 2, red: 31, green: 32, yellow: 33, cyan: 36 } as const;
-export type Paint = keyof typeof CODES;
+export type Paint = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
 
-export function paint(text: string, style: Paint, color: boolean): string {
-  return color ? `\x1b[${CODES[style]}m${text}\x1b[0m` : text;
-}
+export const paint = (text: string, style: Paint, color: boolean): string =>
+  color ? styleText(style, text, { validateStream: false }) : text;

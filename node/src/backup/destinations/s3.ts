@@ -120,8 +120,7 @@ class Bucket implements CloudClient {
         `the backup exceeds the S3 limit on the number of parts: set partSizeMiB higher than ${this.place.partBytes / 2 ** 20}`,
       );
     const upload = { ...this.target(key), UploadId: uploadId };
-    const Parts = this.storedParts.get(uploadId) ?? [];
-    this.storedParts.set(uploadId, Parts);
+    const Parts = this.storedParts.getOrInsert(uploadId, []);
     if (Parts[index] === undefined) {
       const PartNumber = index + 1;
       const command = new UploadPartCommand({ ...upload, PartNumber, Body: bytes });

@@ -27,12 +27,11 @@ export async function completionTables(about: Program): Promise<Tables> {
   const flags = new Map<string, Item[]>([['', FLAG_SPECS.filter(isListed).flatMap(itemsOf)]]);
   const values = new Map<string, readonly string[]>();
   const addWord = (place: string, text: string, summary: string): void => {
-    const items = words.get(place) ?? [];
-    words.set(place, items);
+    const items = words.getOrInsert(place, []);
     if (!items.some((item) => item.text === text)) items.push({ text, about: firstLine(summary) });
   };
   const addFlags = (place: string, specs: readonly FlagSpec[]): void => {
-    flags.set(place, [...(flags.get(place) ?? []), ...specs.filter(isListed).flatMap(itemsOf)]);
+    flags.getOrInsert(place, []).push(...specs.filter(isListed).flatMap(itemsOf));
     const [first = ''] = place.split(' ');
     for (const spec of specs)
       for (const { text } of itemsOf(spec))

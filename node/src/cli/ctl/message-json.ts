@@ -55,10 +55,7 @@ const properties = new Map<string, { property: string; field: JsonField }[]>();
 
 /** The fields in the order of the .proto file. */
 function propertiesOf(type: string) {
-  let known = properties.get(type);
-  if (known === undefined) {
-    known = shapeOf(type).fields.map((field) => ({ field, property: camelCase(field.name) }));
-    properties.set(type, known);
-  }
-  return known;
+  return properties.getOrInsertComputed(type, () =>
+    shapeOf(type).fields.map((field) => ({ field, property: camelCase(field.name) })),
+  );
 }

@@ -85,7 +85,7 @@ function readable(value: unknown): unknown {
 
 function textOf(bytes: Uint8Array): unknown {
   const text = textFromUtf8(bytes);
-  return text ?? { base64: Buffer.from(bytes).toString('base64') };
+  return text ?? { base64: bytes.toBase64() };
 }
 
 const line = (value: object): string => `${JSON.stringify(value)}\n`;

@@ -115,8 +115,10 @@ function snapshotMetrics(
     if (outcome === 'failure') failures.inc(labels);
     if (outcome !== 'success') return;
     successes.inc(labels);
-    const taken = seconds.get(member) ?? new Distribution(exponentialBounds(0.1, 10));
-    seconds.set(member, taken);
+    const taken = seconds.getOrInsertComputed(
+      member,
+      () => new Distribution(exponentialBounds(0.1, 10)),
+    );
     taken.observe(tookSeconds);
   };
 }

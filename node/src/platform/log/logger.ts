@@ -162,7 +162,7 @@ function consoleLine(
 function toPlain(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return formatId(value);
   if (value instanceof Error) return value.message;
-  if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
+  if (value instanceof Uint8Array) return value.toBase64();
   if (value instanceof Map) return Object.fromEntries(value as Map<string, unknown>);
   if (value instanceof Set) return [...(value as Set<unknown>)];
   return value;

@@ -91,8 +91,7 @@ export class SimulatedTemplates extends SimulatedVolumes {
 
   private runMember(pod: Pod, isDamaged: boolean): { member: ContainerStatus; isRunning: boolean } {
     const kind = kindOf(pod);
-    const run = this.runsOf.get(pod.metadata.uid) ?? { sinceMs: this.nowMs, restarts: 0 };
-    this.runsOf.set(pod.metadata.uid, run);
+    const run = this.runsOf.getOrInsert(pod.metadata.uid, { sinceMs: this.nowMs, restarts: 0 });
     const crashes = kind === 'crashing' || isDamaged;
     const leaks = kind === 'leaking' || (kind === 'overloaded' && this.hasLoad);
     const lifetimeMs = crashes || kind === 'tiny' ? 0 : leaks ? LATER_MS : Infinity;

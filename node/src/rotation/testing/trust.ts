@@ -12,11 +12,7 @@ export interface Side {
 
 const parsed = new Map<string, X509Certificate[]>();
 
-function certificates(pem: string): X509Certificate[] {
-  let found = parsed.get(pem);
-  if (found === undefined) parsed.set(pem, (found = certificatesOf(pem)));
-  return found;
-}
+const certificates = (pem: string) => parsed.getOrInsertComputed(pem, certificatesOf);
 
 const verdicts = new Map<X509Certificate, Map<X509Certificate, boolean>>();
 
@@ -31,21 +27,19 @@ export function isTrusted(pem: string, bundle: string, now: Date): boolean {
 }
 
 function hasIssued(ca: X509Certificate, leaf: X509Certificate): boolean {
-  const known = verdicts.get(ca) ?? new Map<X509Certificate, boolean>();
-  verdicts.set(ca, known);
-  let verdict = known.get(leaf);
-  if (verdict === undefined)
-    known.set(leaf, (verdict = ca.ca && leaf.checkIssued(ca) && leaf.verify(ca.publicKey)));
-  return verdict;
+  return verdicts
+    .getOrInsertComputed(ca, () => new Map())
+    .getOrInsertComputed(leaf, () => ca.ca && leaf.checkIssued(ca) && leaf.verify(ca.publicKey));
 }
 
 const lives = new Map<X509Certificate, readonly [lo: Date, hi: Date]>();
 
 function isValidAt(certificate: X509Certificate, now: Date): boolean {
-  let life = lives.get(certificate);
-  if (life === undefined)
-    lives.set(certificate, (life = [certificate.validFromDate, certificate.validToDate]));
-  return life[0] <= now && now <= life[1];
+  const [from, to] = lives.getOrInsertComputed(certificate, (one) => [
+    one.validFromDate,
+    one.validToDate,
+  ]);
+  return from <= now && now <= to;
 }
 
 /**

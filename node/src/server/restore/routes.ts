@@ -67,7 +67,7 @@ export function restoreEndpoints(deps: RestoreDeps): Endpoint[] {
     endpoint(PEER_ROUTES.accounts, (request) => {
       requireSameCluster(member, request);
       const encoded = encode(Accounts, member.state.auth.records.accounts);
-      return jsonLine(200, Buffer.from(encoded).toString('base64'));
+      return jsonLine(200, encoded.toBase64());
     }),
     endpoint(PEER_ROUTES.restore, async (request) =>
       jsonLine(200, await serveRestore({ ...deps, hold }, request, staging)),
