@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AuthRecords } from '../auth/index.ts';
-import { type Logger, messageOf, SILENT_LOGGER, type World } from '../base/index.ts';
+import { messageOf, SILENT_LOGGER } from '../base/index.ts';
 import { Client, type TlsOptions } from '../client/index.ts';
 import { prolongLeases } from '../lease/index.ts';
 import { createLogger, realWorld } from '../platform/index.ts';
@@ -22,7 +22,7 @@ import {
   writeRestoredMember,
   type SnapshotStream,
 } from '../server/index.ts';
-import { Backend } from '../storage/index.ts';
+import type { Backend } from '../storage/index.ts';
 import { BackupError } from './errors.ts';
 import { withTemporaryDirectory } from '../platform/temporary-directory.ts';
 import { unusedPorts } from '../platform/unused-ports.ts';
@@ -47,6 +47,12 @@ export interface TemporaryMember {
 /** A snapshot, or a function that creates the database, or a view of it, at a path. */
 type Content = SnapshotStream | ((path: string) => Promise<void>);
 
+interface Options {
+  readonly isReadOnly?: boolean;
+  /** From then on, this process only waits for the member. */
+  readonly onStarting?: () => void;
+}
+
 /**
  * Runs `work` against a member restored from the snapshot, then stops the member and deletes its
  * files.
@@ -55,7 +61,7 @@ type Content = SnapshotStream | ((path: string) => Promise<void>);
 export async function withTemporaryMember<T>(
   content: Content,
   work: (member: TemporaryMember) => Promise<T>,
-  { isReadOnly = false } = {},
+  { isReadOnly = false, onStarting }: Options = {},
 ): Promise<T> {
   return withTemporaryDirectory('binnacle-verify-', async (directory) => {
     const tls = await ownCertificate(directory);
@@ -67,6 +73,7 @@ export async function withTemporaryMember<T>(
       const dataDir = join(directory, 'data');
       // Only a port conflict is retried, and the snapshot can be read only once.
       if (attempt === 1) await restore(content, dataDir, peerUrl);
+      onStarting?.();
       const running = await start(directory, dataDir, ports, tls, isReadOnly);
       if (running === undefined) {
         if (attempt < PORT_ATTEMPTS) continue;
@@ -115,8 +122,7 @@ async function restore(content: Content, dataDir: string, peerUrl: string): Prom
   try {
     if (typeof content === 'function') await content(paths.database);
     else await placeSnapshot(world, content, paths.database);
-    await writeRestoredMember({ world, logger }, paths, cluster, 0);
-    await prepareStandalone(world, logger, paths.database);
+    await writeRestoredMember({ world, logger }, paths, cluster, 0, prepareStandalone);
   } catch (error) {
     if (error instanceof SnapshotError) throw new BackupError('Damaged', messageOf(error));
     throw error;
@@ -128,12 +134,10 @@ async function restore(content: Content, dataDir: string, peerUrl: string): Prom
  * protects the member instead. Also extends all leases, because no client renews them and their
  * expiry would look like a mismatch.
  */
-async function prepareStandalone(world: World, logger: Logger, database: string): Promise<void> {
-  const backend = await Backend.open(world, database, { logger });
+function prepareStandalone(backend: Backend): void {
   const records = new AuthRecords(backend);
   if (records.isEnabled) records.isEnabled = false;
   prolongLeases(backend);
-  await backend.close();
 }
 
 function memberFlags(

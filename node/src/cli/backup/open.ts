@@ -31,10 +31,10 @@ export async function withOpenedCopy(
   const title = flags.text(TITLE.name) || source.title;
   note(`opening ${title}`);
   const { inPlace, writeTo } = source;
-  const verified = inPlace?.verify();
-  verified?.catch(() => {}); // it is awaited once the member has started or failed
+  let verified: Promise<void> | undefined;
+  const verify = () => (verified ??= inPlace?.verify());
   const serve = async (member: TemporaryMember): Promise<void> => {
-    await verified;
+    await verify();
     const { header } = await member.client.maintenance.status(member.endpoint);
     // Handle signals before printing, because a script may stop the command after the first line.
     const stopped = aborted(interruption());
@@ -44,10 +44,9 @@ export async function withOpenedCopy(
       untilStopped: () => Promise.race([stopped, member.failure]),
     });
   };
+  const options = { isReadOnly: true, onStarting: () => void verify()?.catch(() => {}) };
   // A wrong checksum explains a member that cannot start.
-  await withTemporaryMember(inPlace?.createView ?? writeTo, serve, { isReadOnly: true }).finally(
-    () => verified,
-  );
+  await withTemporaryMember(inPlace?.createView ?? writeTo, serve, options).finally(verify);
 }
 
 export function runOpen(given: string, flags: Flags): Promise<void> {

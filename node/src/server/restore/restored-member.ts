@@ -35,6 +35,7 @@ const TERM = 1;
  * Replaces the members in `paths.database` with those of `cluster`, and writes the initial WAL.
  * @param bumpRevision added to the latest revision, which is then marked as compacted; 0 disables
  * this
+ * @param edit makes other changes in the same commit, because opening a large database is slow
  * @returns the latest revision, including the bump
  */
 export async function writeRestoredMember(
@@ -42,8 +43,10 @@ export async function writeRestoredMember(
   paths: DataPaths,
   cluster: PlannedCluster,
   bumpRevision: number,
+  edit?: (backend: Backend) => void,
 ): Promise<number> {
   const backend = await Backend.open(tools.world, paths.database, { logger: tools.logger });
+  edit?.(backend);
   const revision = newestRevisionIn(backend) + bumpRevision;
   replaceMembers(tools, { backend, position: new ConsistentIndex() }, cluster);
   if (bumpRevision > 0) writeMarker(backend, revision);
