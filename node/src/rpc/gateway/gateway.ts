@@ -14,7 +14,7 @@ import {
 import type { RawUpgrade } from '../http/http1.ts';
 import { reservesRequest } from '../memory/reservation.ts';
 import { LinesOutput, WholeOutput } from './http-output.ts';
-import { JsonCall, type CallOutput } from './json-call.ts';
+import { JsonCall, type CallOutput, type Requests } from './json-call.ts';
 import { JsonConverter } from './json-responses.ts';
 import { JsonValues } from './json-values.ts';
 import { methodAt } from './routes.ts';
@@ -60,8 +60,10 @@ export class JsonGateway {
     if (!reservesRequest(entry)) request.keepOpen?.();
     const isWhole = entry.kind === 'unary';
     const output = isWhole ? new WholeOutput(responder) : new LinesOutput(responder);
-    const pieces = isWhole ? this.whole(request, entry) : piecesOf(request);
-    const values = valuesOf(pieces, this.maxBodyBytes, (bytes) => request.hold(bytes));
+    const hold = (bytes: number): void => request.hold(bytes);
+    const values = isWhole
+      ? () => this.firstValue(request, entry)
+      : valuesOf(piecesOf(request), this.maxBodyBytes, hold);
     await this.run(entry, request, output, values, (gone) => responder.onClose(gone));
   }
 
@@ -93,7 +95,7 @@ export class JsonGateway {
     entry: MethodEntry,
     head: HttpHead,
     output: CallOutput,
-    values: AsyncIterable<string>,
+    values: Requests,
     onGone: (callback: () => void) => void,
   ): Promise<void> {
     let call: JsonCall;
@@ -109,8 +111,10 @@ export class JsonGateway {
   }
 
   /** Reads the whole body before the call starts. */
-  private async *whole(request: HttpRequest, entry: MethodEntry): AsyncGenerator<Uint8Array> {
-    yield await bodyOf(request, this.maxBodyBytes, reservationFor(request, entry));
+  private async firstValue(request: HttpRequest, entry: MethodEntry): Promise<string | undefined> {
+    const body = await bodyOf(request, this.maxBodyBytes, reservationFor(request, entry));
+    const values = new JsonValues(this.maxBodyBytes);
+    return values.push(body).next().value ?? values.end();
   }
 }
 

@@ -9,7 +9,7 @@ import {
   type ResponseStream,
 } from '../../base/call.ts';
 import type { ClientCosts } from '../../base/client-costs.ts';
-import { present } from '../../base/assert.ts';
+import { assert, present } from '../../base/assert.ts';
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
 import type { Timer } from '../../base/world.ts';
 import { EncodedMessage, encodeEach, encodedMessage, releaseUnsent } from '../../wire/encoded.ts';
@@ -29,6 +29,9 @@ export interface CallOutput extends JsonOutput {
   end(): void;
   fail(status: GrpcStatus, message: string): void;
 }
+
+/** JSON values. Most calls have one, for which iterators would cost a tenth of the call. */
+export type Requests = AsyncIterable<string> | (() => Promise<string | undefined>);
 
 export class JsonCall implements CallContext, ResponseSink, ResponseStream<unknown> {
   readonly path: string;
@@ -78,15 +81,18 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   }
 
   /** Runs the handler with `values` as its requests. */
-  async run(values: AsyncIterable<string>): Promise<void> {
+  async run(values: Requests): Promise<void> {
     const { entry } = this;
     try {
       if (entry.kind === 'bidiStream') {
+        assert(typeof values !== 'function', 'a stream of requests is iterable');
         await entry.handler(this.requests(values), this, this);
         this.end();
         return;
       }
-      const request = await this.onlyRequest(values);
+      const json = await (typeof values === 'function' ? values() : firstOf(values));
+      // An empty body is an empty request.
+      const request = this.request(json ?? '{}');
       if (this.ended) return;
       this.pendingRequest = request;
       if (entry.kind === 'unary') deliverResult(entry.handler(request, this), this);
@@ -101,12 +107,6 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
 
   private async *requests(values: AsyncIterable<string>): AsyncGenerator<unknown> {
     for await (const json of values) yield this.request(json);
-  }
-
-  /** An empty body is an empty request. As in etcd, anything after the first value is ignored. */
-  private async onlyRequest(values: AsyncIterable<string>): Promise<unknown> {
-    for await (const json of values) return this.request(json);
-    return this.request('{}');
   }
 
   private request(json: string): unknown {
@@ -244,6 +244,12 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
     observer?.finished?.(this.path, this.entry.kind, status, durationMs, this);
     this.pendingRequest = undefined;
   }
+}
+
+/** As in etcd, anything after the first value is ignored. */
+async function firstOf(values: AsyncIterable<string>): Promise<string | undefined> {
+  for await (const json of values) return json;
+  return undefined;
 }
 
 function timeoutIn({ headers }: HttpHead): number | undefined {

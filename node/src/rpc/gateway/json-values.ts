@@ -28,13 +28,14 @@ const Character = {
   CloseObject: 0x7d,
 } as const;
 
+const decoder = new TextDecoder();
+
 function isSpace(byte: number): boolean {
   const { Space, LineFeed, Return, Tab } = Character;
   return byte === Space || byte === LineFeed || byte === Return || byte === Tab;
 }
 
 export class JsonValues {
-  private readonly decoder = new TextDecoder();
   private readonly maxBytes: number;
   /** Buffer for an incomplete value. */
   private memory: Uint8Array = EMPTY_BYTES;
@@ -55,7 +56,7 @@ export class JsonValues {
   }
 
   /**
-   * Yields the values completed by this chunk; the caller must consume all of them. Invalid JSON is
+   * Yields the values completed by this chunk; to continue, the caller must consume all of them. Invalid JSON is
    * passed through, because the parser gives better errors.
    * @throws StatusError if a value is too large
    */
@@ -91,7 +92,7 @@ export class JsonValues {
   /** Completes the buffered value with `bytes` and decodes it. */
   private textWith(bytes: Uint8Array): string {
     const before = this.memory.subarray(0, this.usedBytes);
-    const text = this.decoder.decode(before.length === 0 ? bytes : concatBytes([before, bytes]));
+    const text = decoder.decode(before.length === 0 ? bytes : concatBytes([before, bytes]));
     this.memory = EMPTY_BYTES;
     this.usedBytes = 0;
     this.elements = 0;

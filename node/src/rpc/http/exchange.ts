@@ -95,5 +95,5 @@ export async function bodyOf(
     parts.push(part);
   }
   reservation?.setReceiving(false);
-  return concatBytes(parts.splice(0));
+  return parts.length === 1 ? parts[0]! : concatBytes(parts.splice(0));
 }

@@ -26,6 +26,7 @@ export class Head1 implements HttpHead {
   readonly reservation: Reservation;
   protected readonly incoming: IncomingMessage;
   protected readonly client: Http1Connection;
+  private knownHeaders: HttpHead['headers'] | undefined = undefined;
 
   constructor(incoming: IncomingMessage, client: Http1Connection) {
     this.incoming = incoming;
@@ -39,7 +40,8 @@ export class Head1 implements HttpHead {
 
   /** The request line can have a whole URL (RFC 9112, section 3.2.2). */
   get url(): string {
-    return (this.incoming.url ?? '').replace(/^[a-z][a-z\d+.-]*:\/\/[^/?]*\/?/i, '/');
+    const { url = '' } = this.incoming;
+    return url.startsWith('/') ? url : url.replace(/^[a-z][a-z\d+.-]*:\/\/[^/?]*\/?/i, '/');
   }
 
   get remoteAddress(): string {
@@ -54,19 +56,24 @@ export class Head1 implements HttpHead {
     return this.client.peer.isSecure;
   }
 
-  get headers(): Readonly<Record<string, string | undefined>> {
-    const headers: Record<string, string | undefined> = {};
-    for (const [name, value] of Object.entries(this.incoming.headers)) {
-      headers[name] = Array.isArray(value) ? value.join(', ') : value;
-    }
-    return headers;
+  get headers(): HttpHead['headers'] {
+    return (this.knownHeaders ??= headersOf(this.incoming));
   }
+}
+
+/** Node.js joins repeated fields, except for `set-cookie`. */
+function headersOf({ headers }: IncomingMessage): HttpHead['headers'] {
+  const cookies = headers['set-cookie'];
+  const joined = cookies === undefined ? headers : { ...headers, 'set-cookie': cookies.join(', ') };
+  return joined as HttpHead['headers'];
 }
 
 export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   private readonly response: ServerResponse;
-  private body: AsyncIterator<Buffer> | undefined = undefined;
-  private isReading = false;
+  private hasRead = false;
+  private isListening = false;
+  /** Set while `read` waits. */
+  private wake: (() => void) | undefined = undefined;
   /** The call, and the part of its request that is retained. */
   private readonly charge: Charge;
   private unsentBytes = 0;
@@ -99,21 +106,33 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   /** The client is waiting for the handler, so the idle timeout does not apply. */
   get isWorking(): boolean {
     const { writableEnded, writableNeedDrain } = this.response;
-    return !this.isReading && !writableEnded && !(this.hasLength && writableNeedDrain);
+    return this.wake === undefined && !writableEnded && !(this.hasLength && writableNeedDrain);
   }
 
+  /** The stream's own iterator would cost a tenth of a small request. */
   async read(): Promise<Uint8Array | undefined> {
-    // With no encoding set, the iterator yields Buffers.
-    this.body ??= this.incoming.iterator({ destroyOnReturn: false }) as AsyncIterator<Buffer>;
-    this.isReading = true;
-    try {
-      const { done, value } = await this.body.next();
-      return done === true ? undefined : value;
-    } catch {
-      throw clientDisconnected();
-    } finally {
-      this.isReading = false;
+    const { incoming } = this;
+    this.hasRead = true;
+    for (;;) {
+      if (incoming.destroyed && !incoming.readableEnded) throw clientDisconnected();
+      // With no encoding set, the stream returns Buffers.
+      const part = incoming.read() as Buffer | null;
+      if (part !== null) return part;
+      if (incoming.complete) return undefined;
+      await this.readable();
     }
+  }
+
+  private readable(): Promise<void> {
+    if (!this.isListening) {
+      const wake = (): void => {
+        this.wake?.();
+        this.wake = undefined;
+      };
+      this.incoming.on('readable', wake).on('close', wake);
+      this.isListening = true;
+    }
+    return new Promise((resolve) => (this.wake = resolve));
   }
 
   keepOpen(): void {
@@ -156,7 +175,7 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
     const length = Buffer.byteLength(body);
     if (!this.admits(length)) return;
     // The rest of an abandoned body will not be read, so the connection cannot be reused.
-    if (this.body !== undefined && !incoming.complete) response.setHeader('connection', 'close');
+    if (this.hasRead && !incoming.complete) response.setHeader('connection', 'close');
     response.writeHead(status, { ...headers, 'content-length': length });
     response.end(compact(body));
   }

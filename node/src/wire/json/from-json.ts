@@ -4,7 +4,7 @@ import { present } from '../../base/assert.ts';
 import { bytesFromBase64, concatBytes } from '../../base/bytes.ts';
 import { parseExactJson } from '../../base/exact-json.ts';
 import { EMPTY_BYTES, utf8FromText } from '../../base/text.ts';
-import { Writer, bigVarintSize } from '../writer.ts';
+import { Writer, bigVarintSize, varintSize } from '../writer.ts';
 import { enumValue, shapeOf, type JsonField } from './shape.ts';
 
 /** The JSON does not match the message type. The text names the field and the expected value. */
@@ -64,7 +64,7 @@ class Pieces {
 
   close(number: number): void {
     const { place, bytes } = present(this.opened.pop(), 'close matches an open');
-    const head = varints(BigInt(number * 8 + 2), BigInt(this.bytes - bytes));
+    const head = headOf(number, this.bytes - bytes);
     this.list[place] = head;
     this.bytes += head.length;
   }
@@ -123,9 +123,9 @@ function addValue(
   depth: number,
 ): void {
   const { number, kind, type = '' } = field;
-  const plain = (bits: bigint): void => pieces.add(varints(BigInt(number * 8), bits));
+  const plain = (bits: bigint): void => pieces.add(varintField(number, bits));
   const delimited = (bytes: Uint8Array): void => {
-    pieces.add(varints(BigInt(number * 8 + 2), BigInt(bytes.length)));
+    pieces.add(headOf(number, bytes.length));
     pieces.add(bytes);
   };
   switch (kind) {
@@ -156,10 +156,18 @@ function addValue(
   }
 }
 
-function varints(first: bigint, second: bigint): Uint8Array {
-  const writer = new Writer(new Uint8Array(bigVarintSize(first) + bigVarintSize(second)));
-  writer.bigVarint(first);
-  writer.bigVarint(second);
+/** The tag and length of a length-delimited field. */
+function headOf(number: number, length: number): Uint8Array {
+  const writer = new Writer(new Uint8Array(varintSize(number * 8) + varintSize(length)));
+  writer.varint(number * 8 + 2);
+  writer.varint(length);
+  return writer.bytes;
+}
+
+function varintField(number: number, bits: bigint): Uint8Array {
+  const writer = new Writer(new Uint8Array(varintSize(number * 8) + bigVarintSize(bits)));
+  writer.varint(number * 8);
+  writer.bigVarint(bits);
   return writer.bytes;
 }
 
@@ -182,8 +190,10 @@ function integerFrom(value: unknown): bigint | undefined {
 }
 
 function bytesOf(value: unknown, path: string): Uint8Array {
-  const digits = typeof value === 'string' ? standardBase64(value) : undefined;
-  const bytes = digits === undefined ? undefined : bytesFromBase64(digits);
+  const bytes =
+    typeof value === 'string'
+      ? (bytesFromBase64(value) ?? bytesFromBase64(standardBase64(value)))
+      : undefined;
   if (bytes === undefined) throw wrong(path, 'base64-encoded bytes', value);
   return bytes;
 }

@@ -48,7 +48,9 @@ function jsonName(name: string): string {
 }
 
 export function enumName(type: string, value: number): string | undefined {
-  return Object.entries(ENUMS[type] ?? {}).find(([, number]) => number === value)?.[0];
+  const values = ENUMS[type] ?? {};
+  for (const name in values) if (values[name] === value) return name;
+  return undefined;
 }
 
 export function enumValue(type: string, name: string): number | undefined {
