@@ -151,7 +151,10 @@ export function newReads(
     requestReadIndex: (context) => replica.read(context),
     wake,
     appliedIndex: () => state.appliedIndex,
-    isCurrent: () => replica.isSoleLeader && state.appliedIndex === replica.log.committed,
+    isCurrent: (isForClient) =>
+      replica.isSoleLeader &&
+      (state.appliedIndex === replica.log.committed ||
+        (isForClient && state.isApplyingUnseen(replica.status.term))),
     nextId: () => ids.next(),
     stages: observers.stages,
   });

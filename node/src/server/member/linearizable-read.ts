@@ -15,8 +15,11 @@ export interface LinearizableReadsDeps {
   /** Schedules a call to `gather`. */
   readonly wake: () => void;
   readonly appliedIndex: () => number;
-  /** Whether this member is the only voter and has applied everything, and so needs no request. */
-  readonly isCurrent: () => boolean;
+  /**
+   * Whether this member is the only voter and has applied everything, and so needs no request. For
+   * a client, it is enough to have applied what any client can know of.
+   */
+  readonly isCurrent: (isForClient: boolean) => boolean;
   /** Returns an ID that is unique across members and restarts. */
   readonly nextId: () => bigint;
   /** Notified when a request is sent for the waiting readers, and when they can proceed. */
@@ -65,7 +68,7 @@ export class LinearizableReads {
    */
   notify(call?: CallContext): Promise<void> {
     if (this.stopped) return Promise.reject(new EtcdError('Stopped'));
-    if (this.deps.isCurrent()) return CURRENT;
+    if (this.deps.isCurrent(call !== undefined)) return CURRENT;
     return new Promise((resolve, reject) => {
       this.waiting.push({ resolve, reject, call });
       if (this.requested.length === 0) this.deps.wake();

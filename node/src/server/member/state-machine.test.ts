@@ -204,3 +204,30 @@ test('large writes and deletes run in slices; readers in between, and a restart 
   expect(again.state.store.count(whole.key, whole.rangeEnd)).toBe(0);
   await again.backend.close();
 });
+
+test.for([
+  ['the only member', [], 2, true],
+  ['a member with a learner', [2n], 2, false],
+  ['a member that replays an earlier term', [], 3, false],
+] as const)('reads need not wait for a large entry: %s', async ([, learners, term, expected]) => {
+  const disk = new MemoryDisk();
+  await disk.makeDirectory('/data');
+  const clock = new FakeClock();
+  const { state, backend } = await setUp(disk, clock).open('/data/db', [1n], learners);
+  const events: Partial<StateEvents> = { progressed() {}, applied() {}, isAwaited: () => false };
+  state.bind(events as StateEvents); // no other events occur
+  state.pace = { largeKeys: 1, sliceMs: 0 };
+  const put = PutRequest.create({ key: bytesOf('k') });
+  const txn = TxnRequest.create({ success: [RequestOp.create({ requestPut: put })] });
+  const entries = [{ put }, { txn }].map((request, at) => {
+    const data = encode(InternalRaftRequest, InternalRaftRequest.create(request));
+    return Entry.create({ index: at + 1, term: 2, data });
+  });
+  const seen = new Set<boolean>();
+  clock.yieldNow = async () => void seen.add(state.isApplyingUnseen(term));
+  await state.applyEntries(entries);
+  expect([...seen]).toEqual([expected]);
+  expect(state.isApplyingUnseen(term)).toBe(false);
+  clock.yieldNow = async () => {};
+  await backend.close();
+});

@@ -81,6 +81,7 @@ export class StateMachine {
   slowApplies = 0;
   readonly applyTimes: ApplyTimes;
   readonly storageVersion: StorageVersion;
+  private isApplyingLarge = false;
   private applier: Applier;
   private events: StateEvents | undefined;
   private observers: MemberObservers = {};
@@ -137,6 +138,15 @@ export class StateMachine {
   bind(events: StateEvents, observers: MemberObservers = {}): void {
     this.events = events;
     this.observers = observers;
+  }
+
+  /**
+   * Whether a large entry is being applied that no client can know of yet, so that the state from
+   * before it is still the latest. That requires that no other member applies it, and that it is
+   * not from an earlier term, in which this member may have acknowledged it before a restart.
+   */
+  isApplyingUnseen(term: number): boolean {
+    return this.isApplyingLarge && this.appliedTerm === term && this.membership.list().length === 1;
   }
 
   /** Reloads all state from a backend received from the leader, with the snapshot's v2 store. */
@@ -238,12 +248,14 @@ export class StateMachine {
     const { clock } = this.options.world;
     this.bound().progressed();
     await this.backend.inOneCommit(async (pause) => {
+      this.isApplyingLarge = true;
       let workedMs = 0;
       const steps = this.applier.applyInSteps(request, this.isAwaited(request));
       const applied = await runInSlices(steps, clock, this.pace.sliceMs, (sliceMs) => {
         workedMs += sliceMs;
         return pause();
       });
+      this.isApplyingLarge = false;
       const piece = this.observers.work?.begin(undefined) ?? 0;
       this.reportResult(request, applied);
       this.observers.work?.add(workedMs);
