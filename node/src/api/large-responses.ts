@@ -1,6 +1,6 @@
 // Encodes write responses with many keys in steps, so that other requests are served in between.
 // This relies on protobuf merging concatenated messages and appending their repeated fields.
-import { LARGE_KEYS, type Deletion } from '../apply/index.ts';
+import { LARGE_KEYS, type AppliedRange, type Deletion } from '../apply/index.ts';
 import {
   SLICE_MS,
   runInSlices,
@@ -17,8 +17,6 @@ import {
 import { encode, encodedMessage, type EncodedMessage } from '../wire/index.ts';
 import { operationPrefix } from './range/read-txn.ts';
 
-const KEYS_PER_STEP = 500;
-
 /** Returns a small response unchanged. */
 export function encodeLargeTxn(
   clock: Clock,
@@ -30,11 +28,11 @@ export function encodeLargeTxn(
 
 /** Returns a small response unchanged. */
 export function encodeLargeDeletion(
-  clock: Clock,
+  _clock: Clock,
   response: Deletion,
 ): HandlerResult<DeleteRangeResponse | EncodedMessage> {
   if (keysOfDeletion(response) < LARGE_KEYS) return response;
-  return runInSlices(partsOfDeletion(response), clock, SLICE_MS).then(encodedMessage);
+  return encodedMessage(partsOfDeletion(response));
 }
 
 /** A response with encoded keys always counts as large, because the codec would omit them. */
@@ -42,10 +40,14 @@ function keysOfDeletion({ prevKvs, encodedPrevKvs }: Deletion): number {
   return encodedPrevKvs === undefined ? prevKvs.length : Infinity;
 }
 
+function keysOfRange({ kvs, encodedKvs }: AppliedRange): number {
+  return encodedKvs === undefined ? kvs.length : Infinity;
+}
+
 function keysOfTxn({ responses }: TxnResponse): number {
   let keys = 0;
   for (const { responseRange, responseDeleteRange, responseTxn } of responses) {
-    if (responseRange !== undefined) keys += responseRange.kvs.length;
+    if (responseRange !== undefined) keys += keysOfRange(responseRange);
     else if (responseDeleteRange !== undefined) keys += keysOfDeletion(responseDeleteRange);
     else if (responseTxn !== undefined) keys += keysOfTxn(responseTxn);
   }
@@ -63,34 +65,23 @@ function* partsOfTxn({ header, succeeded, responses }: TxnResponse): Steps<Uint8
 
 function* partsOfOperation(operation: ResponseOp): Steps<Uint8Array[]> {
   const { responseRange, responseDeleteRange, responseTxn } = operation;
-  if (responseRange !== undefined) return framed('range', yield* partsOfRange(responseRange));
+  if (responseRange !== undefined) return framed('range', partsOfRange(responseRange));
   if (responseDeleteRange !== undefined)
-    return framed('deleteRange', yield* partsOfDeletion(responseDeleteRange));
+    return framed('deleteRange', partsOfDeletion(responseDeleteRange));
   if (responseTxn !== undefined) return framed('txn', yield* partsOfTxn(responseTxn));
   return [encode(TxnResponse, TxnResponse.create({ responses: [operation] }))];
 }
 
-function* partsOfRange({ header, kvs, more, count }: RangeResponse): Steps<Uint8Array[]> {
-  const parts = [encode(RangeResponse, RangeResponse.create({ header }))];
-  for (let at = 0; at < kvs.length; at += KEYS_PER_STEP) {
-    parts.push(
-      encode(RangeResponse, RangeResponse.create({ kvs: kvs.slice(at, at + KEYS_PER_STEP) })),
-    );
-    yield;
-  }
-  parts.push(encode(RangeResponse, RangeResponse.create({ more, count })));
-  return parts;
+function partsOfRange({ header, kvs, encodedKvs = [], more, count }: AppliedRange): Uint8Array[] {
+  return [
+    encode(RangeResponse, RangeResponse.create({ header, kvs })),
+    ...encodedKvs,
+    encode(RangeResponse, RangeResponse.create({ more, count })),
+  ];
 }
 
-function* partsOfDeletion(response: Deletion): Steps<Uint8Array[]> {
-  const { header, deleted, prevKvs, encodedPrevKvs = [] } = response;
-  const parts = [encode(DeleteRangeResponse, { header, deleted, prevKvs: [] })];
-  for (let at = 0; at < prevKvs.length; at += KEYS_PER_STEP) {
-    const piece = DeleteRangeResponse.create({ prevKvs: prevKvs.slice(at, at + KEYS_PER_STEP) });
-    parts.push(encode(DeleteRangeResponse, piece));
-    yield;
-  }
-  return parts.concat(encodedPrevKvs);
+function partsOfDeletion({ encodedPrevKvs = [], ...decoded }: Deletion): Uint8Array[] {
+  return [encode(DeleteRangeResponse, decoded), ...encodedPrevKvs];
 }
 
 function framed(kind: 'range' | 'deleteRange' | 'txn', parts: Uint8Array[]): Uint8Array[] {

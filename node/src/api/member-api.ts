@@ -45,10 +45,7 @@ export interface DatabaseCopy {
 export interface MemberApi {
   readonly membership: Membership;
   readonly store: ReadView &
-    Pick<
-      MvccStore,
-      'hashKv' | 'hash' | 'openRange' | 'count' | 'sizeOf' | 'eachSize' | 'compactRevision'
-    >;
+    Pick<MvccStore, 'hashKv' | 'hash' | 'count' | 'sizeOf' | 'eachSize' | 'compactRevision'>;
   /** Why the member is not ready although reads may succeed; undefined if it is. */
   readonly progress: { readonly healthProblem: string | undefined };
   readonly leases: LeaseView;

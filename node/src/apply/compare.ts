@@ -1,26 +1,16 @@
-// Orders keys by one field, for sorted ranges and for the comparisons of a transaction.
+// Evaluates one comparison of a transaction for one key.
 import { EMPTY_BYTES, NO_LEASE, compareBytes } from '../base/index.ts';
 import { KeyValue } from '../wire/gen/kv.ts';
-import { CompareResult, CompareTarget, SortTarget, type Compare } from '../wire/gen/rpc.ts';
+import { CompareResult, CompareTarget, type Compare } from '../wire/gen/rpc.ts';
 
-/**
- * A `Compare` stores its operand under the same field name as a `KeyValue`, so `b` can be either.
- */
-type Order = (a: KeyValue, b: KeyValue | Compare) => number;
-
-const FIELDS = {
-  KEY: (a, b) => compareBytes(a.key, b.key),
-  VALUE: (a, b) => compareBytes(a.value, b.value ?? EMPTY_BYTES),
-  VERSION: (a, b) => a.version - (b.version ?? 0),
-  CREATE: (a, b) => a.createRevision - (b.createRevision ?? 0),
-  MOD: (a, b) => a.modRevision - (b.modRevision ?? 0),
-  LEASE: (a, b) => Number(a.lease - (b.lease ?? NO_LEASE)),
-} satisfies Record<string, Order>;
-
-const byTarget = (targets: Readonly<Record<string, number>>) =>
-  new Map(Object.entries(FIELDS).map(([name, order]) => [targets[name], order]));
-const SORTED = byTarget(SortTarget);
-const COMPARED = byTarget(CompareTarget);
+/** By target: the sign of the key's field minus the operand. */
+const ORDERS: Readonly<Record<number, (kv: KeyValue, operand: Compare) => number>> = {
+  [CompareTarget.VALUE]: (kv, { value = EMPTY_BYTES }) => compareBytes(kv.value, value),
+  [CompareTarget.VERSION]: (kv, { version = 0 }) => kv.version - version,
+  [CompareTarget.CREATE]: (kv, { createRevision = 0 }) => kv.createRevision - createRevision,
+  [CompareTarget.MOD]: (kv, { modRevision = 0 }) => kv.modRevision - modRevision,
+  [CompareTarget.LEASE]: (kv, { lease = NO_LEASE }) => Number(kv.lease - lease),
+};
 
 /**
  * For each operator: whether it holds if the field is less than, equal to, or greater than the
@@ -34,14 +24,12 @@ const TRUTH: Readonly<Record<number, readonly boolean[]>> = {
 };
 const ZEROS = KeyValue.create();
 
-export const ascendingBy = (sortTarget: number): Order => SORTED.get(sortTarget) ?? FIELDS.KEY;
-
 /**
  * A missing key has no value, and zero in its other fields. As in etcd, an unknown field equals any
  * operand, and an unknown operator always holds.
  */
 export function holds(compare: Compare, kv: KeyValue | undefined): boolean {
   if (kv === undefined && compare.target === CompareTarget.VALUE) return false;
-  const order = COMPARED.get(compare.target)?.(kv ?? ZEROS, compare) ?? 0;
+  const order = ORDERS[compare.target]?.(kv ?? ZEROS, compare) ?? 0;
   return TRUTH[compare.result]?.[Math.sign(order) + 1] ?? true;
 }

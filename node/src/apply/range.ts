@@ -1,115 +1,107 @@
-// Executes range requests, with limits, filters and sorting.
-import { EMPTY_BYTES, runToCompletion, present, type Steps } from '../base/index.ts';
-import type { RangeOptions } from '../storage/index.ts';
-import type { KeyValue } from '../wire/gen/kv.ts';
+// Executes range requests, with limits, filters and sorting. The index arranges the keys, and their
+// stored bytes are passed on undecoded, unless the request sorts by value.
+import { runToCompletion, type Steps } from '../base/index.ts';
+import type { CursorOptions, EncodedSink, ReadAhead } from '../storage/index.ts';
 import { RangeResponse, SortOrder, SortTarget, type RangeRequest } from '../wire/gen/rpc.ts';
-import { ascendingBy } from './compare.ts';
 import { headerAt } from './header.ts';
-import type { ReadView } from './store-view.ts';
+import { DECODED_KEYS, ResultKeys } from './result-keys.ts';
+import type { ReadView, WriteView } from './store-view.ts';
+import { readByValue } from './value-order.ts';
 
-/** Keys looked up individually per step. */
-const STEP_KEYS = 256;
+/** The tag of RangeResponse.kvs. */
+const KVS_TAG = 18;
+
+const SORTED_FIELDS: Readonly<Record<number, CursorOptions['sortBy']>> = {
+  [SortTarget.VERSION]: 'version',
+  [SortTarget.CREATE]: 'createRevision',
+  [SortTarget.MOD]: 'modRevision',
+};
+
+export interface AppliedRange extends RangeResponse {
+  /** The `kvs` fields that follow `kvs`, if any. The codec does not write them. */
+  encodedKvs?: Uint8Array[];
+}
+
+type Counts = Pick<RangeResponse, 'more' | 'count'>;
 
 /**
  * Executes a RangeRequest against `view`. The header contains only the revision.
  * @throws EtcdError Compacted, FutureRev
  */
 export function executeRange(view: ReadView, request: RangeRequest): RangeResponse {
-  return runToCompletion(rangeInSteps(view, request));
+  if (isDirect(request)) return readDirectly(view, request);
+  return runToCompletion(collect(view, view.revision, request, Infinity));
 }
 
-/** Like `executeRange`, in steps that all read the same revision. */
-export function* rangeInSteps(view: ReadView, request: RangeRequest): Steps<RangeResponse> {
-  const { countOnly, keysOnly } = request;
-  const usesIndexOnly = !needsAllValues(request);
-  const options = { limit: scanLimit(request), countOnly, keysOnly: usesIndexOnly };
-  const found = new Selection(request);
-  const { count, revision } = yield* eachKeyValue(view, request, options, (kv) => found.offer(kv));
-  const { kvs, more } = found.finish();
-  if (usesIndexOnly && !keysOnly) {
-    const pinned = { revision: request.revision > 0 ? request.revision : revision, isPart: true };
-    for (const [at, { key }] of kvs.entries()) {
-      kvs[at] = present(view.range(key, undefined, pinned).kvs[0], 'the index knows the key');
-      if (at % STEP_KEYS === STEP_KEYS - 1) yield;
-    }
-  }
-  return { header: headerAt(revision), kvs, more, count };
+/** Like `executeRange`, in steps. Only the first keys of the response are decoded. */
+export function* rangeInSteps(txn: WriteView, request: RangeRequest): Steps<AppliedRange> {
+  if (isDirect(request)) return readDirectly(txn, request);
+  return yield* collect(txn, txn.visibleRevision, request, DECODED_KEYS);
 }
 
 /**
- * Visits a range in key order, a few hundred keys per step. Returns the count and the revision that
- * `view` had at the start.
+ * Passes the response's keys to `sink`, in steps that all read the same revision.
  * @throws EtcdError FutureRev; Compacted, which can also occur between steps
  */
-export function* eachKeyValue(
+export function* readEncoded(
   view: ReadView,
-  request: Pick<RangeRequest, 'key' | 'rangeEnd' | 'revision'>,
-  { limit = 0, countOnly = false, keysOnly = false }: RangeOptions,
-  visit: (kv: KeyValue, following: number) => void,
-): Steps<{ readonly count: number; readonly revision: number }> {
-  const { rangeEnd } = request;
-  const options = { revision: request.revision, limit, countOnly, keysOnly, isPart: false };
-  const whole = { count: 0, revision: 0 };
-  for (let { key } = request; ;) {
-    // The index can count any number of keys in one step.
-    const next = options.countOnly ? undefined : view.nextPiece(key, rangeEnd);
-    const { kvs, count, revision } = view.range(key, next ?? rangeEnd, options);
-    for (let at = 0; at < kvs.length; at++) visit(kvs[at]!, kvs.length - at - 1);
-    whole.count += count;
-    whole.revision ||= revision;
-    if (next === undefined) return whole;
-    key = next;
-    options.isPart = true;
-    if (options.revision <= 0) options.revision = revision;
-    if (limit > 0) {
-      options.limit -= kvs.length;
-      options.countOnly = options.limit === 0;
-    }
-    yield;
-  }
-}
-
-/** Receives keys in key order, and selects those for the response. It holds O(limit) keys. */
-export class Selection {
-  readonly kvs: KeyValue[] = [];
-  more = false;
-  private readonly request: RangeRequest;
-
-  constructor(request: RangeRequest) {
-    this.request = request;
-  }
-
-  offer(kv: KeyValue): void {
-    const { request } = this;
-    if (!passesFilters(request, kv.modRevision, kv.createRevision)) return;
-    this.kvs.push(kv);
-    if (request.limit > 0 && this.kvs.length > 2 * request.limit + STEP_KEYS) this.keepBest();
-  }
-
-  finish(): this {
-    this.keepBest();
-    if (this.request.keysOnly) for (const kv of this.kvs) kv.value = EMPTY_BYTES;
-    return this;
-  }
-
-  /** The sort is stable, so ties stay in key order however often this runs. */
-  private keepBest(): void {
-    const { sortOrder, sortTarget, limit } = this.request;
-    if (sortOrder === SortOrder.DESCEND) this.kvs.reverse().sort(ascendingBy(sortTarget)).reverse();
-    else if (sortTarget !== SortTarget.KEY) this.kvs.sort(ascendingBy(sortTarget));
-    if (limit <= 0 || this.kvs.length <= limit) return;
-    this.kvs.length = limit;
-    this.more = true;
-  }
-}
-
-export const passesFilters = (
   request: RangeRequest,
-  modRevision: number,
-  createRevision: number,
-): boolean =>
-  isWithin(modRevision, request.minModRevision, request.maxModRevision) &&
-  isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision);
+  sink: EncodedSink,
+  memory: ReadAhead,
+): Steps<Counts> {
+  const { key, rangeEnd, limit } = request;
+  if (request.countOnly) return readDirectly(view, request);
+  if (request.sortTarget === SortTarget.VALUE) {
+    const options = { revision: request.revision, limit: scanLimit(request) };
+    const all = view.openRange(key, rangeEnd, { ...options, accepts: filterOf(request) });
+    return { more: yield* readByValue(all, request, sink, memory), count: all.count };
+  }
+  const isPlain = arrangementOf(request) === 'none';
+  const cursor = view.openRange(key, rangeEnd, isPlain ? request : arranged(request));
+  yield* cursor.read(sink, memory);
+  return { more: isPlain ? limit > 0 && cursor.count > limit : cursor.more, count: cursor.count };
+}
+
+/** Most ranges of transactions are single keys, for which a cursor would cost more than reading. */
+const isDirect = (request: RangeRequest): boolean =>
+  request.countOnly || (request.rangeEnd.length === 0 && arrangementOf(request) === 'none');
+
+function readDirectly(view: ReadView, request: RangeRequest): RangeResponse {
+  const { kvs, count, revision } = view.range(request.key, request.rangeEnd, request);
+  return { header: headerAt(revision), kvs, more: false, count };
+}
+
+function* collect(view: ReadView, revision: number, request: RangeRequest, decoded: number) {
+  const keys = new ResultKeys(KVS_TAG, decoded);
+  const { more, count } = yield* readEncoded(view, request, keys, 'unpooled');
+  const response: AppliedRange = { header: headerAt(revision), kvs: keys.decoded, more, count };
+  const encodedKvs = keys.finish();
+  if (encodedKvs !== undefined) response.encodedKvs = encodedKvs;
+  return response;
+}
+
+const arranged = (request: RangeRequest): CursorOptions => ({
+  revision: request.revision,
+  keysOnly: request.keysOnly,
+  limit: scanLimit(request),
+  accepts: filterOf(request),
+  sortBy: SORTED_FIELDS[request.sortTarget],
+  isDescending: request.sortOrder === SortOrder.DESCEND,
+  keep: request.limit,
+});
+
+function filterOf(request: RangeRequest): CursorOptions['accepts'] {
+  if (!isFiltered(request)) return undefined;
+  return (modRevision, createRevision) =>
+    isWithin(modRevision, request.minModRevision, request.maxModRevision) &&
+    isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision);
+}
+
+const isFiltered = (request: RangeRequest): boolean =>
+  request.minModRevision !== 0 ||
+  request.maxModRevision !== 0 ||
+  request.minCreateRevision !== 0 ||
+  request.maxCreateRevision !== 0;
 
 /** A bound of 0 means no bound. */
 const isWithin = (revision: number, min: number, max: number): boolean =>
@@ -131,12 +123,11 @@ export function needsAllValues(request: RangeRequest): boolean {
  * etcd returns for a sort target without a sort order.
  */
 export function arrangementOf(request: RangeRequest): 'none' | 'sortPage' | 'filter' | 'sort' {
-  const { sortOrder, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } =
-    request;
+  const { sortOrder } = request;
   const isByKey = request.sortTarget === SortTarget.KEY;
   if (sortOrder === SortOrder.DESCEND || (sortOrder === SortOrder.ASCEND && !isByKey))
     return 'sort';
-  if (minModRevision || maxModRevision || minCreateRevision || maxCreateRevision) return 'filter';
+  if (isFiltered(request)) return 'filter';
   return isByKey ? 'none' : 'sortPage';
 }
 

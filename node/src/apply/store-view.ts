@@ -1,7 +1,14 @@
 // The interfaces that the apply module needs from mvcc, the backend and the lease table.
 import type { LeaseId } from '../base/index.ts';
 import type { Lease } from '../lease/index.ts';
-import type { RangeOptions, RangeResult, RecordBucket } from '../storage/index.ts';
+import type {
+  CursorOptions,
+  EncodedSink,
+  RangeCursor,
+  RangeOptions,
+  RangeResult,
+  RecordBucket,
+} from '../storage/index.ts';
 
 /**
  * A read view of the store. An empty or absent `rangeEnd` means a single key, and a zero byte means
@@ -12,17 +19,20 @@ export interface ReadView {
   /** The oldest revision that can be read. */
   readonly firstRevision: number;
   range(key: Uint8Array, rangeEnd: Uint8Array | undefined, options?: RangeOptions): RangeResult;
+  openRange(key: Uint8Array, rangeEnd: Uint8Array | undefined, options: CursorOptions): RangeCursor;
+}
+
+/** A write transaction: all of its changes share one revision. */
+export interface WriteView extends ReadView {
+  /** The revision that its own reads see. */
+  readonly visibleRevision: number;
   /**
    * Returns the first key after the next few hundred in the range, or after about 1 MiB of current
    * values. Undefined if there are no more.
    */
   nextPiece(key: Uint8Array, rangeEnd: Uint8Array | undefined): Uint8Array | undefined;
-}
-
-/** A write transaction: all of its changes share one revision. */
-export interface WriteView extends ReadView {
-  /** The encoded KeyValues that `range` would return. They are valid until the next write. */
-  encodedRange(key: Uint8Array, rangeEnd: Uint8Array | undefined): Uint8Array[];
+  /** Passes what `range` would return to `sink`, and returns the number of keys. */
+  readCurrent(key: Uint8Array, rangeEnd: Uint8Array, sink: EncodedSink, isPart: boolean): number;
   /** Returns the revision of the change. */
   put(key: Uint8Array, value: Uint8Array, lease: LeaseId): number;
   deleteRange(
@@ -34,7 +44,7 @@ export interface WriteView extends ReadView {
   end(): void;
 }
 
-export interface Store extends ReadView {
+export interface Store extends ReadView, Pick<WriteView, 'nextPiece'> {
   /** A fast estimate of the number of keys in a range. */
   roughCount(key: Uint8Array, rangeEnd: Uint8Array | undefined): number;
   /** The total length of the keys in a range. It visits each. */

@@ -3,11 +3,12 @@
 // and a rejected transaction has written nothing.
 import { EtcdError, NO_LEASE, type Steps } from '../base/index.ts';
 import { checkRetained } from '../storage/index.ts';
+import { KeyValue } from '../wire/gen/kv.ts';
 import { CompareTarget, ResponseOp } from '../wire/gen/rpc.ts';
 import type { Compare, PutRequest, RequestOp, TxnRequest, TxnResponse } from '../wire/gen/rpc.ts';
+import { decode } from '../wire/index.ts';
 import { holds } from './compare.ts';
 import { headerAt } from './header.ts';
-import { eachKeyValue } from './range.ts';
 import type { LeaseView, ReadView } from './store-view.ts';
 
 export interface Action {
@@ -21,8 +22,8 @@ export interface Plan {
   readonly response: TxnResponse;
 }
 
-const INDEXED = { keysOnly: true };
-const WHOLE = { keysOnly: false };
+const INDEXED = { keysOnly: true, isUnordered: false };
+const WHOLE = { keysOnly: false, isUnordered: true };
 
 /** @throws EtcdError for the first action that would fail */
 export function* planTxn(view: ReadView, leases: LeaseView, request: TxnRequest): Steps<Plan> {
@@ -71,9 +72,15 @@ const sourceOf = ({ target }: Compare) =>
 
 /** An empty range counts as one missing key. */
 function* holdsForAll(view: ReadView, compare: Compare): Steps<boolean> {
-  let result: boolean | undefined;
-  yield* eachKeyValue(view, { ...compare, revision: 0 }, sourceOf(compare), (kv) => {
-    result = result !== false && holds(compare, kv);
-  });
-  return result ?? holds(compare, undefined);
+  const cursor = view.openRange(compare.key, compare.rangeEnd, sourceOf(compare));
+  if (cursor.count === 0) return holds(compare, undefined);
+  let result = true;
+  const add = (encoded: Uint8Array): void => {
+    result &&= holds(compare, decode(KeyValue, encoded));
+  };
+  for (const _ of cursor.read({ add })) {
+    if (!result) break;
+    yield;
+  }
+  return result;
 }

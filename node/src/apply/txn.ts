@@ -102,15 +102,23 @@ export function executeReadOnlyTxn(
 }
 
 /**
- * Returns the ranges in the chosen branch of a read-only transaction.
- * @throws EtcdError as executing it would
+ * Returns the ranges in the chosen branch of a read-only transaction. All steps compare the keys as
+ * they were at the first.
+ * @throws EtcdError as executing it would; Compacted, which can also occur between steps
  */
-export function decideReads(
+export function* decideReads(
   store: ReadView,
   leases: LeaseView,
   request: TxnRequest,
-): { readonly succeeded: boolean; readonly ranges: readonly RangeRequest[] } {
-  const { actions, response } = runToCompletion(planTxn(store, leases, request));
+): Steps<{ readonly succeeded: boolean; readonly ranges: readonly RangeRequest[] }> {
+  const { revision, firstRevision } = store;
+  const pinned: ReadView = {
+    revision,
+    firstRevision,
+    range: (key, rangeEnd, options) => store.range(key, rangeEnd, { ...options, revision }),
+    openRange: (key, rangeEnd, options) => store.openRange(key, rangeEnd, { ...options, revision }),
+  };
+  const { actions, response } = yield* planTxn(pinned, leases, request);
   return {
     succeeded: response.succeeded,
     ranges: actions.flatMap(({ op }) => op.requestRange ?? []),

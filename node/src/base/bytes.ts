@@ -5,6 +5,7 @@
 declare const Buffer: {
   readonly prototype: {
     latin1Slice(this: Uint8Array, start: number, end: number): string;
+    latin1Write(this: Uint8Array, text: string, position: number, length: number): number;
     base64Slice(this: Uint8Array, start: number, end: number): string;
   };
   from(text: string, encoding: 'latin1' | 'hex' | 'base64'): Uint8Array;
@@ -12,7 +13,7 @@ declare const Buffer: {
   compare(a: Uint8Array, b: Uint8Array): -1 | 0 | 1;
 };
 /** These accept any byte array as `this`, which avoids wrapping it in a Buffer. */
-const { latin1Slice, base64Slice } = Buffer.prototype;
+const { latin1Slice, latin1Write, base64Slice } = Buffer.prototype;
 
 /** One character per byte, so the strings sort in byte order and work as Map keys. */
 export function latin1FromBytes(bytes: Uint8Array): string {
@@ -28,6 +29,17 @@ export function latin1FromBytes(bytes: Uint8Array): string {
 /** latin1FromBytes for [start, end), without allocating a subarray. */
 export function latin1FromRange(bytes: Uint8Array, start: number, end: number): string {
   return latin1Slice.call(bytes, start, end);
+}
+
+/** Below this length, a loop is faster than a call. */
+const SHORT_TEXT = 32;
+
+/** `target` must have space for the text. Returns the position after it. */
+export function writeLatin1(text: string, target: Uint8Array, position: number): number {
+  const { length } = text;
+  if (length >= SHORT_TEXT) latin1Write.call(target, text, position, length);
+  else for (let i = 0; i < length; i++) target[position + i] = text.charCodeAt(i);
+  return position + length;
 }
 
 export function bytesFromLatin1(text: string): Uint8Array {

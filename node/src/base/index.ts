@@ -32,6 +32,7 @@ export * from './slab.ts';
 export * from './installation.ts';
 export * from './standby.ts';
 export * from './step-down-token.ts';
+export * from './selection.ts';
 export * from './steps.ts';
 export * from './text.ts';
 export * from './thrown.ts';

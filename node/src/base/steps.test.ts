@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runInSlices, sortInSteps, type Steps } from './steps.ts';
+import { runInSlices, sortInSteps, textOrder, type Steps } from './steps.ts';
 import { FakeClock } from './testing/fake-clock.ts';
 
 function resultOf<T>(steps: Steps<T>): { readonly result: T; readonly count: number } {
@@ -20,7 +20,7 @@ test('sorts like Array.sort, a few thousand items per step', async () => {
         const texts = Array.from({ length: times }, (_, i) =>
           some.map((one) => one + (i % 7)),
         ).flat();
-        const { result, count } = resultOf(sortInSteps(texts));
+        const { result, count } = resultOf(sortInSteps(texts, textOrder));
         expect(result).toEqual(texts.toSorted());
         expect(count).toBeGreaterThanOrEqual(Math.floor(texts.length / 2048));
       },

@@ -40,33 +40,39 @@ export function runToCompletion<T>(steps: Steps<T>): T {
 /** The number of items sorted or merged in one step. */
 const RUN = 2048;
 
-/** Sorts by UTF-16 code unit. */
-export function* sortInSteps(texts: readonly string[]): Steps<string[]> {
-  let runs: string[][] = [];
-  for (let from = 0; from < texts.length; from += RUN) {
-    runs.push(texts.slice(from, from + RUN).sort());
-    yield;
+export type Order<T> = (a: T, b: T) => number;
+
+/** By UTF-16 code unit. */
+export const textOrder: Order<string> = (a, b) => (a < b ? -1 : a > b ? 1 : 0);
+
+/** A stable sort. */
+export function* sortInSteps<T>(items: readonly T[], order: Order<T>): Steps<T[]> {
+  let runs: T[][] = [];
+  for (let from = 0; from < items.length; from += RUN) {
+    runs.push(items.slice(from, from + RUN).sort(order));
+    if (items.length >= RUN) yield;
   }
   while (runs.length > 1) {
-    const merged: string[][] = [];
+    const merged: T[][] = [];
     for (let i = 0; i < runs.length; i += 2) {
       const [left = [], right] = runs.slice(i, i + 2);
-      merged.push(right === undefined ? left : yield* mergeInSteps(left, right));
+      merged.push(right === undefined ? left : yield* mergeInSteps(left, right, order));
     }
     runs = merged;
   }
   return runs[0] ?? [];
 }
 
-function* mergeInSteps(left: readonly string[], right: readonly string[]): Steps<string[]> {
-  const merged: string[] = [];
+function* mergeInSteps<T>(left: readonly T[], right: readonly T[], order: Order<T>): Steps<T[]> {
+  // Items often come in their order already, or in its reverse.
+  if (order(left.at(-1)!, right[0]!) <= 0) return left.concat(right);
+  if (order(left[0]!, right.at(-1)!) > 0) return right.concat(left);
+  const merged: T[] = [];
   let l = 0;
   let r = 0;
   while (l < left.length && r < right.length) {
-    merged.push(left[l]! <= right[r]! ? left[l++]! : right[r++]!);
+    merged.push(order(left[l]!, right[r]!) <= 0 ? left[l++]! : right[r++]!);
     if (merged.length % RUN === 0) yield;
   }
-  for (; l < left.length; l++) merged.push(left[l]!);
-  for (; r < right.length; r++) merged.push(right[r]!);
-  return merged;
+  return merged.concat(left.slice(l), right.slice(r));
 }

@@ -1,7 +1,7 @@
 // Combines the lease table and the store into the lease operations that the applier calls.
 import { assert } from '../base/assert.ts';
 import type { LeaseId } from '../base/ids.ts';
-import { sortInSteps, type Steps } from '../base/steps.ts';
+import { sortInSteps, textOrder, type Steps } from '../base/steps.ts';
 import type { MvccStore } from '../storage/index.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseTable } from './table.ts';
@@ -44,7 +44,7 @@ export function leaseStoreOf(table: LeaseTable, store: Pick<MvccStore, 'beginWri
       if (keys.length > 0) deleteKeys(keys);
       table.remove(lease, keys);
     },
-    sortedKeysInSteps: (id) => sortInSteps([...table.mustFind(id).keys]),
+    sortedKeysInSteps: (id) => sortInSteps([...table.mustFind(id).keys], textOrder),
     *revokeInSteps(id, keys) {
       const txn = store.beginWrite();
       let stepBytes = STEP_BYTES;

@@ -1,7 +1,7 @@
 // An event shared by any number of watchers. It is encoded at most once with prev_kv and once
 // without. Its size is known without encoding it, so that memory can be reserved first.
 import { assert, present } from '../base/assert.ts';
-import { latin1FromBytes, uninitializedBytes } from '../base/bytes.ts';
+import { latin1FromBytes, uninitializedBytes, writeLatin1 } from '../base/bytes.ts';
 import { DataLossError } from '../base/errors.ts';
 import { EMPTY_BYTES } from '../base/text.ts';
 import { EventType, KeyValue, type Event } from '../wire/gen/kv.ts';
@@ -158,9 +158,7 @@ export class SharedEvent {
     else {
       writer.varint(KEY_TAG);
       writer.varint(key.length);
-      const { position } = writer;
-      for (let i = 0; i < key.length; i++) bytes[position + i] = key.charCodeAt(i);
-      writer.position += key.length;
+      writer.position = writeLatin1(key, bytes, writer.position);
       writer.varint(MOD_REVISION_TAG);
       writer.varint(this.revision);
     }

@@ -1,12 +1,12 @@
 // Compares keys that are encoded straight from the index with the codec's encoding.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { readEncoded } from '../../apply/index.ts';
 import { hexFromBytes, runToCompletion } from '../../base/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import { PutRequest, RangeRequest } from '../../wire/gen/rpc.ts';
 import { encode } from '../../wire/index.ts';
 import { FakeMember } from '../testing/fake-member.ts';
-import { readPlain } from './read.ts';
 
 const KEYS = 600;
 /** Around the sizes at which the length takes another byte, or the shared buffer is too small. */
@@ -39,7 +39,7 @@ test('a keys-only range has the bytes of the decoded one, at any revision', asyn
       const found: string[] = [];
       const add = (encoded: Uint8Array, following: number): void =>
         void found.push(`${hexFromBytes(encoded)} ${following}`);
-      expect(runToCompletion(readPlain(store, request, { add }))).toBe(count);
+      expect(runToCompletion(readEncoded(store, request, { add }, 'unpooled')).count).toBe(count);
       expect(found).toEqual(
         kvs.map((kv, at) => `${hexFromBytes(encode(KeyValue, kv))} ${kvs.length - at - 1}`),
       );

@@ -96,7 +96,7 @@ test('any range matches the contents of the store', async () => {
   );
 });
 
-test('a filtered or descending range equals that of a transaction, which sorts its values', async () => {
+test('a filtered or descending range equals that of a transaction', async () => {
   await fill(40);
   for (const i of [30, 3, 17]) await fake.put(keyOf(i), 'again');
   await fake.delete(keyOf(5));
@@ -163,7 +163,7 @@ test('a large sorted or filtered range yields and reads a single revision', asyn
     { sortTarget: SortTarget.VALUE, keysOnly: true },
     { sortTarget: SortTarget.MOD, limit: 4500 },
     { minModRevision: 4000 },
-    { minModRevision: 4000, limit: 2 },
+    { minModRevision: 4999, limit: 2 },
     { maxCreateRevision: 4000, sortTarget: SortTarget.VALUE, limit: 5 },
   ]) {
     const before = expected(all(fields));

@@ -1,8 +1,14 @@
 // Read-only transactions. Those with large ranges are served in steps, like plain ranges
 // (ranges.ts). All reads use the revision at which the comparisons were evaluated.
-import { pushAll, type HandlerResult, type CallContext, type Steps } from '../../base/index.ts';
+import {
+  pushAll,
+  runToCompletion,
+  type HandlerResult,
+  type CallContext,
+  type Steps,
+} from '../../base/index.ts';
 import { decideReads, executeReadOnlyTxn, headerAt, sizeOfTxn } from '../../apply/index.ts';
-import { VERY_FEW_KEYS } from '../../storage/index.ts';
+import { FEW_KEYS, VERY_FEW_KEYS } from '../../storage/index.ts';
 import { TxnResponse, type RequestOp, type TxnRequest } from '../../wire/gen/rpc.ts';
 import {
   type EncodedMessage,
@@ -34,7 +40,8 @@ export function serveReadTxn(
 ): HandlerResult<TxnResponse | EncodedMessage> {
   const { store, leases } = member;
   const size = sizeOfTxn(store, request, false);
-  const keys = keysOfRanges(member, request);
+  const compared = keysOfComparisons(member, request);
+  const keys = compared > FEW_KEYS ? compared : keysOfRanges(member, request);
   const isSmall = keys <= VERY_FEW_KEYS && size.bufferBytes <= PIECE_BYTES;
   if (!isSmall || call.backpressure?.reserve(size.bufferBytes))
     return ranges.schedule(call, keys, size, (memory) => readInSteps(member, request, memory));
@@ -43,11 +50,18 @@ export function serveReadTxn(
   return response;
 }
 
+function keysOfComparisons({ store }: MemberApi, { compare }: TxnRequest): number {
+  let keys = 0;
+  for (const { key, rangeEnd } of compare)
+    if (rangeEnd.length > 0) keys += store.count(key, rangeEnd);
+  return keys;
+}
+
 /** 0 if the transaction reads only single keys. */
 function keysOfRanges({ store, leases }: MemberApi, request: TxnRequest): number {
   const isMultiKey = (op: RequestOp): boolean => (op.requestRange?.rangeEnd.length ?? 0) > 0;
   if (!request.success.some(isMultiKey) && !request.failure.some(isMultiKey)) return 0;
-  const { ranges } = decideReads(store, leases, request);
+  const { ranges } = runToCompletion(decideReads(store, leases, request));
   return ranges.reduce((keys, range) => keys + keysToRead(store, range), 0);
 }
 
@@ -58,8 +72,9 @@ function* readInSteps(
 ): Steps<EncodedMessage> {
   const { store } = member;
   const { revision } = store;
-  const { succeeded, ranges } = decideReads(store, member.leases, request);
-  const parts = [encode(TxnResponse, { header: headerOf(member), succeeded, responses: [] })];
+  const { succeeded, ranges } = yield* decideReads(store, member.leases, request);
+  const header = headerOf(member, revision);
+  const parts = [encode(TxnResponse, { header, succeeded, responses: [] })];
   const results: EncodedMessage[] = [];
   const release = (): void => results.forEach((response) => response.release?.());
   try {

@@ -27,7 +27,6 @@ import {
 import { headerOf, type MemberApi } from '../member-api.ts';
 import { admit, reserve } from '../reserve.ts';
 import { RangeResponseBuilder, type ResponseMemory } from './response-builder.ts';
-import { readPlain } from './read.ts';
 
 type Responses = ResponseStream<RangeStreamResponse | EncodedMessage>;
 
@@ -96,7 +95,9 @@ function* readPages(
   const wanted = request.limit > 0 ? request.limit : Infinity;
   for (let read = 0; ; read += PAGE_KEYS) {
     const limit = Math.min(wanted - read, PAGE_KEYS);
-    const count = read + (yield* readPlain(store, { ...request, key, limit }, { add }));
+    const cursor = store.openRange(key, request.rangeEnd, { ...request, limit });
+    yield* cursor.read({ add });
+    const count = read + cursor.count;
     if (read + limit >= Math.min(count, wanted)) return count;
     yield;
   }

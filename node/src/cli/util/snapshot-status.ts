@@ -9,7 +9,7 @@ import {
 } from '../../base/index.ts';
 import { ReadOnlyBackend, checkFile } from '../../storage/index.ts';
 import { IndexedFields } from '../../storage/mvcc/encoded.ts';
-import { RecordRun } from '../../storage/mvcc/hash.ts';
+import { RecordRun } from '../../storage/backend/record-run.ts';
 import { mainAt } from '../../storage/mvcc/revision.ts';
 import { withDecompressed } from '../../recovery/offline/compressed-snapshot.ts';
 import { requireFile, type Tool } from '../../recovery/offline/world.ts';

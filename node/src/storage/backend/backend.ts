@@ -342,7 +342,8 @@ export class Backend {
       prefetch: (from, nextKey) => prefetch(this.database.tree(name), from, nextKey),
       get: (key) => this.database.tree(name)?.get(key),
       finder: (use) => new PageFinder(this.database.tree(name), use),
-      forEachInPlace: (from, visit) => this.database.tree(name)?.forEachInPlace(from, visit),
+      forEachInPlace: (from, visit, use) =>
+        this.database.tree(name)?.forEachInPlace(from, visit, use),
       forEach: (from, to, visit, use) => this.database.tree(name)?.forEach(from, to, visit, use),
     };
   }

@@ -40,10 +40,10 @@ export interface Bucket extends RecordBucket {
    */
   finder(use?: PageUse): Finder;
   /**
-   * Like forEach with `once` from `from` to the end, but passes offsets into the page instead of
-   * views.
+   * Like forEach from `from` to the end, but passes offsets into the page instead of views. `use`
+   * defaults to `once`.
    */
-  forEachInPlace(from: Uint8Array, visit: VisitInPlace): void;
+  forEachInPlace(from: Uint8Array, visit: VisitInPlace, use?: PageUse): void;
 }
 
 /** A cursor for repeated lookups. Valid until the next write. */

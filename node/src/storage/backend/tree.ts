@@ -12,8 +12,8 @@ export type Visit = (key: Uint8Array, value: Uint8Array) => boolean | void;
 
 /**
  * The key is [start, valueStart) and the value [valueStart, end) of `bytes`. Return false to stop.
- * `crc` is the CRC-32C of all `bytes`, if it is known. The pairs of such a page are then adjacent,
- * and `isLast` marks the one after which the bytes become invalid.
+ * `crc` is the CRC-32C of all `bytes`, if it is known. `isLast` is false if the next pair follows
+ * directly in the same bytes.
  */
 export type VisitInPlace = (
   bytes: Uint8Array,
@@ -196,11 +196,10 @@ export class Tree {
   }
 
   /**
-   * Visits all pairs from `from` on without creating views or caching pages. For scans of many
-   * small pairs.
+   * Visits all pairs from `from` on without creating views. For scans of many small pairs.
    */
-  forEachInPlace(from: Uint8Array, visit: VisitInPlace): void {
-    this.forEachLeaf(from, 'once', (leaf, first) => visitInPlace(leaf, first, visit));
+  forEachInPlace(from: Uint8Array, visit: VisitInPlace, use: PageUse = 'once'): void {
+    this.forEachLeaf(from, use, (leaf, first) => visitInPlace(leaf, first, visit));
   }
 
   /** Drops the modified nodes after a commit has serialized them. */

@@ -14,7 +14,6 @@ export interface EncodedSink {
 
 /** Tag of field 1, `key`, which both etcd and Binnacle write first. */
 export const KEY_TAG = 10;
-const KEY_AT = 2;
 export const CREATE_REVISION_TAG = 16;
 export const MOD_REVISION_TAG = 24;
 export const VERSION_TAG = 32;
@@ -25,11 +24,12 @@ const LEASE_TAG = 48;
  * @throws DecodeError for invalid input
  */
 export function keyOfEncoded(bytes: Uint8Array, start = 0, end = bytes.length): string {
-  const length = bytes[start + 1];
-  const keyStart = start + KEY_AT;
-  const isPlain = bytes[start] === KEY_TAG && length !== undefined && length < 0x80;
-  if (isPlain && keyStart + length <= end)
-    return latin1FromRange(bytes, keyStart, keyStart + length);
+  if (bytes[start] === KEY_TAG) {
+    const reader = new Reader(bytes);
+    reader.position = start + 1;
+    const keyEnd = reader.end();
+    if (keyEnd <= end) return latin1FromRange(bytes, reader.position, keyEnd);
+  }
   return latin1FromBytes(decode(KeyValue, bytes.subarray(start, end)).key);
 }
 

@@ -1,7 +1,7 @@
 // Reads history from the backend as events, for unsynced watchers.
-import { EMPTY_BYTES, Slab } from '../../base/index.ts';
+import { EMPTY_BYTES, Slab, copyBytes } from '../../base/index.ts';
 import { keyOfEncoded } from './encoded.ts';
-import { isTombstone, mainOf, revisionBytes, subOf } from './revision.ts';
+import { isTombstoneAt, mainAt, revisionBytes, subAt } from './revision.ts';
 import type { StoreState } from './state.ts';
 import { StoredEvent } from './stored-event.ts';
 
@@ -63,30 +63,31 @@ export function eventsBetween(
   let last = 0;
   let copies: Slab | undefined;
   const from = revisionBytes(Math.max(lo, 0), fromSub);
-  const visit = (key: Uint8Array, value: Uint8Array): boolean => {
-    const main = mainOf(key);
+  const visit = (page: Uint8Array, start: number, valueStart: number, end: number): boolean => {
+    const main = mainAt(page, start, valueStart);
+    if (main >= hi) return false;
     if (main !== last) ofRevision = 0;
     const full = events.length >= maxEvents || bytes >= maxBytes || scanned >= maxScanned;
     const isLarge = ofRevision >= MAX_OF_REVISION || bytes >= maxBytes + MAX_BYTES_OF_REVISION;
     if (full && (ofRevision === 0 || isLarge)) {
       nextRevision = main;
-      if (ofRevision > 0) nextSub = subOf(key);
+      if (ofRevision > 0) nextSub = subAt(page, start);
       return false;
     }
     last = main;
     scanned++;
     ofRevision++;
-    const name = keyOfEncoded(value);
+    const name = keyOfEncoded(page, valueStart, end);
     if (wants !== undefined && !wants(name)) return true;
     if (events.length === MANY_COPIES) copies = new Slab();
-    const encodedKv = isTombstone(key)
+    const encodedKv = isTombstoneAt(page, start, valueStart)
       ? EMPTY_BYTES
-      : (copies?.copy(value) ?? new Uint8Array(value));
+      : (copies?.copy(page.subarray(valueStart, end)) ?? copyBytes(page, valueStart, end));
     events.push(new StoredEvent(name, main, encodedKv));
-    bytes += value.length;
+    bytes += end - valueStart;
     return true;
   };
   // A long history would evict the cached pages, and copying it there costs more than reading it.
-  state.keys.forEach(from, revisionBytes(hi, 0), visit, 'runs');
+  state.keys.forEachInPlace(from, visit, 'runs');
   return { events, nextRevision, nextSub };
 }

@@ -12,6 +12,7 @@ import {
   utf8FromText,
   type Steps,
 } from '../../base/index.ts';
+import { RecordRun } from '../backend/record-run.ts';
 import { keyOfEncoded } from './encoded.ts';
 import { isTombstoneAt, mainAt, subAt } from './revision.ts';
 import type { StoreState } from './state.ts';
@@ -51,32 +52,6 @@ export function isHashed(
   return main > compactRevision || (isCurrent && !(isTombstone && main === compactRevision));
 }
 
-/**
- * Adjacent records of a page, which are hashed together. Reading the page has already computed its
- * CRC, so a run that fills the page needs no second pass over the bytes.
- */
-export class RecordRun {
-  private readonly crc: Crc32cStream;
-  private from = 0;
-  private to = 0;
-
-  constructor(crc: Crc32cStream) {
-    this.crc = crc;
-  }
-
-  extend(start: number, end: number): void {
-    if (this.to === 0) this.from = start;
-    this.to = end;
-  }
-
-  end(page: Uint8Array, pageCrc?: number): void {
-    if (this.to === 0) return;
-    if (pageCrc === undefined) this.crc.add(page, this.from, this.to);
-    else this.crc.addPart(page, this.from, this.to, pageCrc);
-    this.to = 0;
-  }
-}
-
 /** No record may be removed between the steps. New ones are after `revision`. */
 export function* hashInSteps(
   { index, keys }: StoreState,
@@ -104,7 +79,7 @@ export function* hashInSteps(
         index.keeps(keyOfEncoded(page, valueStart, end), currentAt, main, subAt(page, start));
       if (isHashed(main, compactRevision, isCurrent, isTombstoneAt(page, start, valueStart))) {
         run.extend(start, end);
-        if (pageCrc === undefined || isLast === true) run.end(page, pageCrc);
+        if (isLast !== false) run.end(page, pageCrc);
       } else run.end(page);
       return true;
     });

@@ -6,7 +6,13 @@
 //
 // The first number is 0 if the key is that of the previous record in the piece. A tombstone has
 // version -1 and ends after it.
-import { NO_LEASE, latin1FromRange, type DiskFile, type LeaseId } from '../../base/index.ts';
+import {
+  NO_LEASE,
+  latin1FromRange,
+  writeLatin1,
+  type DiskFile,
+  type LeaseId,
+} from '../../base/index.ts';
 import { Reader, Writer } from '../../wire/index.ts';
 import { INDEX_FRAME, readFrames } from '../backend/checkpoint-format.ts';
 import type { RevisionPool } from './revision-pool.ts';
@@ -124,9 +130,7 @@ export class RecordWriter {
     if (key === this.lastKey) writer.varint(0);
     else {
       writer.varint(key.length + 1);
-      const { bytes, position } = writer;
-      for (let i = 0; i < key.length; i++) bytes[position + i] = key.charCodeAt(i);
-      writer.position += key.length;
+      writer.position = writeLatin1(key, writer.bytes, writer.position);
       this.lastKey = key;
     }
     this.count++;

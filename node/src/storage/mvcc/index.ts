@@ -1,6 +1,7 @@
 // The MVCC store. Start with store.ts, then write-txn.ts and read.ts, then key-index.ts.
 export { MvccStore } from './store.ts';
 export { FEW_KEYS, VERY_FEW_KEYS, type EncodedSink } from './range-cursor.ts';
+export type { CursorOptions, RangeCursor, ReadAhead } from './range-cursor.ts';
 export type { StoredSize } from './leaf-sums.ts';
 export { checkRetained, type RangeOptions, type RangeResult } from './read.ts';
 export type { EventLimits } from './events.ts';

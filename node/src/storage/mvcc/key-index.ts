@@ -150,13 +150,13 @@ export class KeyIndex {
     let { position, at } = this.ordered;
     for (; position < leaves.length; position++, at = 0) {
       const { keys, slots } = this.ordered.leafAt(position);
-      for (; at < keys.length; at++) {
-        const key = keys[at]!;
-        if (to !== NO_BOUND && key >= to) return;
+      const end = endIn(keys, to);
+      for (; at < end; at++) {
         const record = this.search.latestAsOf(slots[at]!, main);
         if (record === NO_RECORD || this.pool.isTombstone(record)) continue;
-        if (!visitKey(key, record)) return;
+        if (!visitKey(keys[at]!, record)) return;
       }
+      if (end < keys.length) return;
     }
   }
 
@@ -179,9 +179,7 @@ export class KeyIndex {
     let { position, at } = this.ordered;
     for (; position < leaves.length; position++, at = 0) {
       const { keys, slots } = this.ordered.leafAt(position);
-      const last = keys[keys.length - 1];
-      const isLast = to !== NO_BOUND && last !== undefined && last >= to;
-      const end = isLast ? lowerBound(keys, to) : keys.length;
+      const end = endIn(keys, to);
       for (; at < end; at++) {
         const record = this.search.latestAsOf(slots[at]!, main);
         if (record === NO_RECORD || pool.isTombstone(record)) continue;
@@ -189,7 +187,7 @@ export class KeyIndex {
         subs.push(pool.subOf(record));
         if (mains.length === limit) return false;
       }
-      if (isLast) return true;
+      if (end < keys.length) return true;
     }
     return true;
   }
@@ -456,4 +454,10 @@ export class KeyIndex {
       record = older;
     }
   }
+}
+
+/** The number of a leaf's keys that are before `to`. */
+function endIn(keys: readonly string[], to: string): number {
+  const last = keys[keys.length - 1];
+  return to !== NO_BOUND && last !== undefined && last >= to ? lowerBound(keys, to) : keys.length;
 }

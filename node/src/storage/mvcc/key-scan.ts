@@ -1,6 +1,6 @@
 // Reads a range without its values. The index knows every field of the result, so the KeyValues are
 // encoded straight from it, without an allocation per key.
-import type { Steps } from '../../base/index.ts';
+import { writeLatin1, type Steps } from '../../base/index.ts';
 import { Writer } from '../../wire/index.ts';
 import {
   CREATE_REVISION_TAG,
@@ -11,7 +11,6 @@ import {
 } from './encoded.ts';
 import type { KeyInterval } from './key-range.ts';
 import { checkRetained } from './read.ts';
-import type { RevisionPool } from './revision-pool.ts';
 import type { StoreState } from './state.ts';
 
 /** Four tags, the key's length, two revisions and the version. */
@@ -50,11 +49,13 @@ export class KeyScan {
     const { to, main } = this;
     let left = this.wanted;
     for (let { from } = this; left > 0;) {
-      const { index, compactRevision, revision } = this.current();
-      checkRetained(main, compactRevision, revision);
+      const { index, compactRevision } = this.current();
+      const { pool } = index;
+      checkRetained(main, compactRevision, main);
       const next = index.nextPiece(from, to);
       index.visit(from, next ?? to, main, (key, record) => {
-        sink.add(encodeKey(key, index.pool, record), --left);
+        const created = pool.createdOf(record);
+        sink.add(encodeKey(key, created, pool.mainOf(record), pool.versionOf(record)), --left);
         return left > 0;
       });
       if (next === undefined || left === 0) return;
@@ -65,18 +66,16 @@ export class KeyScan {
 }
 
 /** Valid until the next call. */
-function encodeKey(key: string, pool: RevisionPool, record: number): Uint8Array {
+export function encodeKey(key: string, created: number, main: number, version: number): Uint8Array {
   const maxBytes = key.length + MAX_OTHER_BYTES;
   const writer = maxBytes <= SCRATCH_BYTES ? scratch : new Writer(new Uint8Array(maxBytes));
   const { bytes } = writer;
   writer.position = 0;
   writeField(writer, KEY_TAG, key.length);
-  const start = writer.position;
-  for (let i = 0; i < key.length; i++) bytes[start + i] = key.charCodeAt(i);
-  writer.position += key.length;
-  writeField(writer, CREATE_REVISION_TAG, pool.createdOf(record));
-  writeField(writer, MOD_REVISION_TAG, pool.mainOf(record));
-  writeField(writer, VERSION_TAG, pool.versionOf(record));
+  writer.position = writeLatin1(key, bytes, writer.position);
+  writeField(writer, CREATE_REVISION_TAG, created);
+  writeField(writer, MOD_REVISION_TAG, main);
+  writeField(writer, VERSION_TAG, version);
   const length = writer.position;
   if (writer !== scratch) return bytes.subarray(0, length);
   return (views[length] ??= bytes.subarray(0, length));

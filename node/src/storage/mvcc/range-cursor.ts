@@ -1,26 +1,32 @@
 // Reads a range in steps while other work runs. The result is still consistent, because the
 // revisions are collected up front and are immutable.
-import { EtcdError, Slab, assert, type MemoryPool, type Steps } from '../../base/index.ts';
+import {
+  EtcdError,
+  Slab,
+  assert,
+  type MemoryPool,
+  type Selection,
+  type Steps,
+} from '../../base/index.ts';
 import type { Finder } from '../backend/bucket.ts';
 import type { PageUse } from '../backend/page-store.ts';
 import type { EncodedSink } from './encoded.ts';
-import { keyRange, type KeyInterval } from './key-range.ts';
-import { KeyScan } from './key-scan.ts';
+import type { KeyInterval } from './key-range.ts';
+import { KeyScan, encodeKey } from './key-scan.ts';
+import { selectKeys, type Arrangement, type IndexedKey } from './key-selection.ts';
 import { revisionToRead, type RangeOptions } from './read.ts';
 import { NO_RECORD } from './revision-pool.ts';
 import type { StoreState } from './state.ts';
 
 export type { EncodedSink };
 
-/** `keysOnly` cannot be combined with `isDescending` or `accepts`. */
-export interface CursorOptions extends RangeOptions {
-  /** Reads the selected keys from the last to the first. */
-  readonly isDescending?: boolean;
-  /**
-   * Selects keys by what the index knows, so that no other value is read. It cannot have a limit.
-   */
-  readonly accepts?: ((modRevision: number, createRevision: number) => boolean) | undefined;
+export interface CursorOptions extends RangeOptions, Arrangement {
+  /** The keys may come in any order, and so come in that of their pages. */
+  readonly isUnordered?: boolean;
 }
+
+/** Where a scattered range is copied to, so that each of its pages is read only once. */
+export type ReadAhead = MemoryPool | 'unpooled';
 
 /** A range this small is treated like point reads, so its pages are cached. */
 export const VERY_FEW_KEYS = 16;
@@ -41,41 +47,54 @@ type Copies = (Uint8Array | undefined)[];
 export class RangeCursor {
   /** The number of keys in the range, ignoring the limit. */
   readonly count: number;
+  /** After `read`: whether `keep` has excluded a key. */
+  more = false;
   private readonly current: () => StoreState;
   private readonly state: StoreState;
-  private readonly mains: number[] = [];
-  private readonly subs: number[] = [];
-  private readonly keysOnly: KeyScan | undefined;
+  private mains: number[] = [];
+  private subs: number[] = [];
+  private readonly keysOnly: boolean;
+  private readonly scan: KeyScan | undefined;
+  private readonly selecting: Steps<Selection<IndexedKey>> | undefined;
   private at = 0;
 
-  /** @throws EtcdError Compacted, FutureRev */
+  /**
+   * @param revision the latest that is visible to the reader
+   * @throws EtcdError Compacted, FutureRev
+   */
   constructor(
     current: () => StoreState,
-    key: Uint8Array,
-    rangeEnd: Uint8Array | undefined,
+    revision: number,
+    range: KeyInterval,
     options: CursorOptions,
   ) {
     this.current = current;
     this.state = current();
-    const range = keyRange(key, rangeEnd);
-    const main = revisionToRead(this.state, this.state.revision, options);
-    if (options.keysOnly === true) this.keysOnly = new KeyScan(current, range, main, options.limit);
-    this.count = this.keysOnly?.count ?? this.collect(range, main, options);
+    this.keysOnly = options.keysOnly === true;
+    const main = revisionToRead(this.state, revision, options);
+    if (needsSelection(options)) {
+      this.selecting = selectKeys(current, range, main, options);
+      this.count = this.state.index.count(range.from, range.to ?? `${range.from}\0`, main);
+    } else if (this.keysOnly) {
+      this.scan = new KeyScan(current, range, main, options.limit);
+      this.count = this.scan.count;
+    } else this.count = this.collect(range, main, options);
+    if (options.isUnordered === true) this.sortByRevision();
     if (options.isDescending !== true) return;
     this.mains.reverse();
     this.subs.reverse();
   }
 
   /**
-   * Passes the KeyValues to `sink` in key order, or in its reverse.
-   * @param memory used for read-ahead
+   * Passes the KeyValues to `sink`, in key order unless the options have another.
    * @throws EtcdError Compacted if a compaction or a leader's snapshot removed unread data
    */
-  *read(sink: EncodedSink, memory?: MemoryPool): Steps<void> {
-    if (this.keysOnly !== undefined) return yield* this.keysOnly.read(sink);
+  *read(sink: EncodedSink, memory?: ReadAhead): Steps<void> {
+    if (this.scan !== undefined) return yield* this.scan.read(sink);
+    if (this.selecting !== undefined) yield* this.adopt(yield* this.selecting, sink);
     const { length } = this.mains;
     const isScattered = memory !== undefined && length > FEW_KEYS && this.isScattered();
-    const slab = isScattered ? new Slab(memory) : undefined;
+    const slab = isScattered ? new Slab(memory === 'unpooled' ? undefined : memory) : undefined;
     while (this.at < length) {
       const end = Math.min(this.at + WINDOW.keys, length);
       try {
@@ -83,6 +102,21 @@ export class RangeCursor {
         while (this.step(sink, end, copies)) yield;
       } finally {
         slab?.reset();
+      }
+    }
+  }
+
+  /** Passes the selected keys on, or notes their revisions if their values are wanted. */
+  private *adopt({ items, more }: Selection<IndexedKey>, sink: EncodedSink): Steps<void> {
+    this.more = more;
+    for (let at = 0; at < items.length; at++) {
+      const { key, createRevision, modRevision, sub, version } = items[at]!;
+      if (this.keysOnly) {
+        sink.add(encodeKey(key, createRevision, modRevision, version), items.length - at - 1);
+        if (at % STEP.keys === STEP.keys - 1) yield;
+      } else {
+        this.mains.push(modRevision);
+        this.subs.push(sub);
       }
     }
   }
@@ -105,7 +139,7 @@ export class RangeCursor {
    * random order.
    */
   private *readAhead(end: number, slab: Slab): Steps<Copies> {
-    const order = byRevision(this.mains.slice(this.at, end));
+    const order = byRevision(this.mains.slice(this.at, end), this.subs.slice(this.at, end));
     const copies: Copies = new Array<undefined>(order.length);
     for (let done = 0, bytes = 0; done < order.length && bytes < WINDOW.bytes;) {
       const finder = this.finder();
@@ -120,11 +154,20 @@ export class RangeCursor {
     return copies;
   }
 
+  private sortByRevision(): void {
+    if (this.mains.length <= FEW_KEYS || !this.isScattered()) return;
+    const { mains, subs } = this;
+    const order = byRevision(mains, subs);
+    this.mains = Array.from(order, (at) => mains[at]!);
+    this.subs = Array.from(order, (at) => subs[at]!);
+  }
+
   private isScattered(): boolean {
-    const { mains } = this;
+    const { mains, subs } = this;
     let jumps = 0;
     for (let at = 1; at < mains.length; at++) {
-      const ahead = mains[at]! - mains[at - 1]!;
+      // One transaction can fill many pages.
+      const ahead = mains[at]! - mains[at - 1]! || Math.abs(subs[at]! - subs[at - 1]!);
       if (ahead < 0 || ahead > NEAR_REVISIONS) jumps++;
     }
     return jumps * SCATTERED > mains.length;
@@ -175,30 +218,41 @@ export class RangeCursor {
   }
 }
 
+/** A whole range in either key order needs only the revisions, which take far less memory. */
+function needsSelection(options: CursorOptions): boolean {
+  const { sortBy, keep = 0, limit = 0, keysOnly = false, isDescending = false, accepts } = options;
+  if (sortBy !== undefined || keep > 0) return true;
+  return (isDescending || accepts !== undefined) && (keysOnly || limit > 0);
+}
+
 function pageUse(keys: number): PageUse {
   if (keys <= VERY_FEW_KEYS) return 'keep';
   return keys <= FEW_KEYS ? 'runs' : 'once';
 }
 
-/**
- * Positions sorted by main revision. Both are packed into one number, because a typed-array sort is
- * fastest.
- */
-function byRevision(mains: readonly number[]): Int32Array {
+/** Positions sorted by revision. All is packed into one number, because that sorts fastest. */
+function byRevision(mains: readonly number[], subs: readonly number[]): Int32Array {
   const { length } = mains;
   const order = new Int32Array(length);
   let lowest = Infinity;
   let highest = 0;
+  let subCount = 1;
   for (let at = 0; at < length; at++) {
-    const main = mains[at]!;
     order[at] = at;
-    if (main < lowest) lowest = main;
-    if (main > highest) highest = main;
+    lowest = Math.min(lowest, mains[at]!);
+    highest = Math.max(highest, mains[at]!);
+    subCount = Math.max(subCount, subs[at]! + 1);
   }
-  // The order only affects speed, and revisions this far apart rarely share pages.
-  if ((highest - lowest + 1) * length > Number.MAX_SAFE_INTEGER) return order;
+  // The order only affects speed. If the numbers do not fit, sub revisions lose their last digits.
+  const places = Math.floor(Number.MAX_SAFE_INTEGER / length / (highest - lowest + 1));
+  if (places === 0) return order;
+  const width = Math.min(subCount, places);
+  const subsPerPlace = Math.ceil(subCount / width);
   const sorted = new Float64Array(length);
-  for (let at = 0; at < length; at++) sorted[at] = (mains[at]! - lowest) * length + at;
+  for (let at = 0; at < length; at++) {
+    const place = (mains[at]! - lowest) * width + Math.floor(subs[at]! / subsPerPlace);
+    sorted[at] = place * length + at;
+  }
   sorted.sort();
   for (let i = 0; i < length; i++) order[i] = sorted[i]! % length;
   return order;

@@ -178,7 +178,7 @@ export class MvccStore {
     rangeEnd: Uint8Array | undefined,
     options: CursorOptions = {},
   ): RangeCursor {
-    return new RangeCursor(() => this.state, key, rangeEnd, options);
+    return new RangeCursor(() => this.state, this.revision, keyRange(key, rangeEnd), options);
   }
 
   /**

@@ -13,7 +13,8 @@ import type { Event, KeyValue } from '../../wire/gen/kv.ts';
 import { NO_RECORD } from './revision-pool.ts';
 import { keyRange } from './key-range.ts';
 import type { LeaseAttacher } from './key-value-backend.ts';
-import { readRange } from './read.ts';
+import { RangeCursor, type CursorOptions, type EncodedSink } from './range-cursor.ts';
+import { readRange, revisionToRead } from './read.ts';
 import type { RangeOptions, RangeResult } from './read.ts';
 import type { StoreState } from './state.ts';
 
@@ -52,6 +53,11 @@ export class WriteTxn {
     return this.reportedCount + this.unreported.length;
   }
 
+  /** What the transaction's own reads see. */
+  get visibleRevision(): number {
+    return this.changeCount === 0 ? this.revision : this.revision + 1;
+  }
+
   get firstRevision(): number {
     return this.context.state.compactRevision;
   }
@@ -65,21 +71,34 @@ export class WriteTxn {
     rangeEnd: Uint8Array | undefined,
     options: RangeOptions = {},
   ): RangeResult {
-    const current = this.changeCount === 0 ? this.revision : this.revision + 1;
-    return readRange(this.context.state, current, key, rangeEnd, options);
+    return readRange(this.context.state, this.visibleRevision, key, rangeEnd, options);
   }
 
-  /** The encoded KeyValues that `range` would return. They are valid until the next write. */
-  encodedRange(key: Uint8Array, rangeEnd: Uint8Array | undefined): Uint8Array[] {
+  /**
+   * Like `range`, in steps. The transaction must not write until they have ended.
+   * @throws EtcdError Compacted, FutureRev
+   */
+  openRange(key: Uint8Array, rangeEnd: Uint8Array | undefined, options: CursorOptions) {
+    const { state } = this.context;
+    return new RangeCursor(() => state, this.visibleRevision, keyRange(key, rangeEnd), options);
+  }
+
+  /**
+   * Passes what `range` would return to `sink`, and returns the number of keys.
+   * @param isPart see RangeOptions
+   */
+  readCurrent(key: Uint8Array, rangeEnd: Uint8Array, sink: EncodedSink, isPart: boolean): number {
     const { state } = this.context;
     const { from, to = `${from}\0` } = keyRange(key, rangeEnd);
+    const main = revisionToRead(state, this.visibleRevision, { isPart });
     const finder = state.keys.finder();
-    const encoded: Uint8Array[] = [];
-    state.index.visit(from, to, this.revision + 1, (_name, record) => {
-      encoded.push(state.encodedOf(record, finder));
+    let count = 0;
+    state.index.visit(from, to, main, (_name, record) => {
+      sink.add(state.encodedOf(record, finder), 0);
+      count++;
       return true;
     });
-    return encoded;
+    return count;
   }
 
   /**
@@ -111,8 +130,7 @@ export class WriteTxn {
     assert(this.open, 'delete requires an open transaction');
     const names = this.namesIn(key, rangeEnd);
     for (const name of names) assert(this.deleteKey(name), 'only a key that exists is deleted');
-    const revision = this.changeCount === 0 ? this.revision : this.revision + 1;
-    return { deleted: names.length, revision };
+    return { deleted: names.length, revision: this.visibleRevision };
   }
 
   /** Deletes a latin1 key, and returns whether it existed. Fastest for keys in ascending order. */
