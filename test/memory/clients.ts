@@ -6,7 +6,7 @@ import { drawRead, type Stored } from './reads.ts';
 import type { Round } from './round.ts';
 import type { Steps } from './steps.ts';
 import { drawWatch } from './watches.ts';
-import { drawChange, fill } from './writes.ts';
+import { drawChange, fill, grantLeases } from './writes.ts';
 
 export async function runClients(steps: Steps, random: SimRandom): Promise<void> {
   const { seed, limitBytes, members } = steps.site.plan;
@@ -15,6 +15,7 @@ export async function runClients(steps: Steps, random: SimRandom): Promise<void>
   const entries = drawEntries(random, shape, limitBytes).filter((_, at) => at % members === 0);
   await steps.run(`${entries.length} keys, ${shape}`, async () => {
     using client = steps.site.connect();
+    await grantLeases(client, entries);
     await fill(client, entries);
   });
   const filledRevision = entries.at(-1)!.revision;

@@ -2,9 +2,9 @@
 import { SimRandom } from '../simulation/world/random.ts';
 import { MIB } from './data.ts';
 
-export const SCENARIOS = ['clients', 'background', 'full'] as const;
+export const SCENARIOS = ['clients', 'background', 'full', 'sequence'] as const;
 export type Scenario = (typeof SCENARIOS)[number];
-const CYCLE = ['clients', 'background', 'full', 'background', 'full'] as const;
+const CYCLE = ['clients', 'background', 'full', 'sequence', 'full'] as const;
 
 /** What a member does continuously once it is configured for it. */
 const FEATURES = ['auth', 'audit', 'data check', 'auto-defragment'] as const;
@@ -27,14 +27,21 @@ export function planOf(
   limitBytes = (seed % 4 === 0 ? 2048 : 512) * MIB,
 ): Plan {
   const random = new SimRandom(seed).fork('features');
+  const hasFeatures = scenario === 'background' || scenario === 'full';
   return {
     seed,
     scenario,
     limitBytes,
     members: seed % 3 === 0 ? 3 : 1,
-    features: scenario === 'clients' ? [] : FEATURES.filter(() => random.chance(0.3)),
-    stallMs: scenario === 'clients' && seed % 10 === 0 ? 40_000 : 1000,
+    features: hasFeatures ? FEATURES.filter(() => random.chance(0.3)) : [],
+    stallMs: stallMsOf(scenario, seed),
   };
+}
+
+function stallMsOf(scenario: Scenario, seed: number): number {
+  // A stall would be a pause before the next operation.
+  if (scenario === 'sequence') return 20;
+  return scenario === 'clients' && seed % 10 === 0 ? 40_000 : 1000;
 }
 
 /** The options that repeat the seed. */

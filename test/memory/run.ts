@@ -2,11 +2,11 @@
  * `npm run test:memory` looks for a load that gets a member killed for lack of memory. It requires
  * permission to create a memory cgroup. See docs/design/testing.md#the-memory-generator.
  *
- *   --sample         one default seed for each scenario
+ *   --sample         three of the default seeds
  *   --seed N         start at this seed, and run only it unless --seeds is given
  *   --seeds COUNT    the number of seeds
  *   --limit-mib MIB  every member's memory limit, instead of the seed's
- *   --scenario NAME  clients, background or full, instead of the seed's
+ *   --scenario NAME  clients, background, full or sequence, instead of the seed's
  */
 import { parseArgs } from 'node:util';
 import { limitMemory } from '../bench/pressure/cgroups.ts';
@@ -17,9 +17,9 @@ import { runSeed } from './seed.ts';
 
 /**
  * Clients with large and with tiny values and on three members, tasks on one member and on three,
- * and a full member at each limit.
+ * a full member at each limit, and a sequence.
  */
-const DEFAULT_SEEDS = [1, 86, 6, 2, 57, 5, 8];
+const DEFAULT_SEEDS = [1, 86, 6, 2, 57, 5, 8, 29];
 const SAMPLE = [6, 57, 5];
 
 const text = { type: 'string' } as const;

@@ -5,10 +5,16 @@ import { runClients } from './clients.ts';
 import { MIB } from './data.ts';
 import { runFull } from './full.ts';
 import type { Plan } from './plan.ts';
+import { runSequence } from './sequence.ts';
 import { Site } from './site.ts';
 import { Steps } from './steps.ts';
 
-const RUNS = { clients: runClients, background: runBackground, full: runFull };
+const RUNS = {
+  clients: runClients,
+  background: runBackground,
+  full: runFull,
+  sequence: runSequence,
+};
 
 /** @returns a summary in one line */
 export async function runSeed(plan: Plan): Promise<string> {

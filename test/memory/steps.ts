@@ -77,7 +77,7 @@ export class Steps {
   async round(name: string, random: SimRandom, body: (round: Round) => Promise<unknown>) {
     using round = new Round(random, this.setting);
     await this.run(name, () => body(round));
-    await this.#untilIdle();
+    await this.untilIdle();
   }
 
   /** Every member must start within its limit, and have the keys that there were before. */
@@ -122,7 +122,7 @@ export class Steps {
     }
   }
 
-  async #untilIdle(): Promise<void> {
+  async untilIdle(): Promise<void> {
     for (const member of this.site.cluster.members) {
       let missing = IDLE_GAUGES;
       const isIdle = async (): Promise<boolean> => {

@@ -32,7 +32,7 @@ async function compact(site: Site, physical: boolean): Promise<void> {
 }
 
 /** Unless it is physical, it continues during the tasks that follow. */
-const compaction: Draw = (random) => {
+export const compaction: Draw = (random) => {
   const physical = random.chance(0.3);
   return task(physical ? 'physical compaction' : 'compaction', (site) => compact(site, physical));
 };

@@ -22,14 +22,16 @@ export interface Watch {
 
 export interface History {
   readonly entries: readonly Entry[];
-  /** The last revision that created entries. */
+  /** A revision after the entries were created, and before the change. */
   readonly filledRevision: number;
   readonly change: Change;
+  /** Whether the revisions before the change may be compacted. */
+  readonly isCompacted?: boolean;
 }
 
 export function drawWatch(random: SimRandom, history: History, isLive: boolean): Watch {
   const { entries, filledRevision, change } = history;
-  const seesFill = !isLive && random.chance(0.3);
+  const seesFill = !isLive && history.isCompacted !== true && random.chance(0.3);
   const options = {
     startRevision: isLive ? 0 : seesFill ? 1 : filledRevision + 1,
     prevKv: random.chance(0.7),

@@ -37,11 +37,14 @@ export async function inParallel<T>(
   await Promise.all(Array.from({ length: workers }, work));
 }
 
-/** Sets each entry's revision. */
-export async function fill(client: Client, entries: readonly Entry[]): Promise<void> {
+export async function grantLeases(client: Client, entries: readonly Entry[]): Promise<void> {
   await inParallel([...new Set(entries.map(({ lease }) => lease))], 64, (id) =>
     client.unary(callOf(LeaseService.leaseGrant, { id, ttl: TTL_SECONDS })),
   );
+}
+
+/** Sets each entry's revision. */
+export async function fill(client: Client, entries: readonly Entry[]): Promise<void> {
   // One at a time, so that a seed always gives the keys the same order of revisions.
   for (const run of runsOf(entries, TXN_KEYS, LARGE_BYTES)) {
     const success = run.map(({ key, valueBytes, lease }) =>
