@@ -229,6 +229,7 @@ phase_bench() {
   step npm run --silent bench -- --short || status=1
   step npm run --silent bench:contention || status=1
   step npm run --silent bench:steps || status=1
+  step npm run --silent bench:search -- --seeds 34 || status=1
   step npm run --silent test:elections || status=1
   step npm run --silent bench:pressure || status=1
   step npm run --silent bench:open -- --scale 0.1 || status=1
@@ -238,6 +239,7 @@ phase_bench() {
   step memory_seeds --scenario clients --seed 3 --seeds 28 || status=1
   step memory_seeds --scenario background --seeds 12 || status=1
   step memory_seeds --scenario full --seeds 12 || status=1
+  step memory_seeds --scenario sequence --seeds 12 || status=1
   return "$status"
 }
 

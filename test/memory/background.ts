@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KVService } from '../../node/src/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
+import { callOf } from '../support/paced-client.ts';
 import { entriesOf, putAll } from './bulk.ts';
-import { callOf } from './client.ts';
 import { LARGE_BYTES, MIB, NAME, keyOf, valueOf } from './data.ts';
 import type { Plan } from './plan.ts';
 import type { Site } from './site.ts';

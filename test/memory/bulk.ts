@@ -1,9 +1,8 @@
 // Writes many keys or revisions quickly, where their order does not matter.
 import { KVService } from '../../node/src/wire/gen/rpc.ts';
-import { callOf, type Call, type Client } from './client.ts';
+import { callOf, type Call, type Client } from '../support/paced-client.ts';
+import { inParallel, putOp } from '../support/requests.ts';
 import { LARGE_BYTES, keyOf, runsOf, valueOf, type Entry } from './data.ts';
-import { putOp } from './reads.ts';
-import { inParallel } from './writes.ts';
 
 const TXN_KEYS = 2000;
 const WORKERS = 3;

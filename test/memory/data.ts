@@ -1,7 +1,7 @@
 // The keys of one seed, and a model of what a member returns for them.
-import type { Tally } from './tally.ts';
-import type { SimRandom } from '../simulation/world/random.ts';
 import { SortOrder, SortTarget, type RangeRequest } from '../../node/src/wire/gen/rpc.ts';
+import type { SimRandom } from '../simulation/world/random.ts';
+import type { Tally } from '../support/tally.ts';
 
 export const MIB = 1024 ** 2;
 export const LARGE_BYTES = 1_000_000;

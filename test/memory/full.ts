@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KVService, LeaseService } from '../../node/src/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
+import { TTL_SECONDS } from '../support/requests.ts';
 import { addUntilRejected, entriesOf, isLowOnMemory, putAll } from './bulk.ts';
 import { updateUntilRejected, type Kind } from './bulk.ts';
 import { LARGE_BYTES, LEASE, MIB, NAME, type Entry } from './data.ts';
@@ -10,7 +11,7 @@ import type { Plan } from './plan.ts';
 import type { Steps } from './steps.ts';
 import { drawScan } from './tasks.ts';
 import { drawWatch } from './watches.ts';
-import { TTL_SECONDS, drawEmptying, type Change } from './writes.ts';
+import { drawEmptying, type Change } from './writes.ts';
 
 /** For all members together, which bounds a seed's duration. */
 const MOST_KEYS = 1_000_000;

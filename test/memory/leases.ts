@@ -3,13 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import { LeaseService } from '../../node/src/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
+import { CALL_TIMEOUT_MS, callOf } from '../support/paced-client.ts';
+import { TTL_SECONDS, inParallel } from '../support/requests.ts';
+import { count } from '../support/tally.ts';
 import { entriesOf, putAll } from './bulk.ts';
-import { CALL_TIMEOUT_MS, callOf } from './client.ts';
 import { LEASE, MIB } from './data.ts';
 import type { Site } from './site.ts';
 import { alongside, type Steps, type Task } from './steps.ts';
-import { count } from './tally.ts';
-import { TTL_SECONDS, inParallel } from './writes.ts';
 
 const PREFIX = 'leased';
 /** By docs/reference/memory.md. A list of these keys is too small to be rejected. */

@@ -2,10 +2,11 @@
 import * as rpc from '../../node/src/wire/gen/rpc.ts';
 import { ElectionService } from '../../node/src/wire/gen/v3election.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
-import { callOf, type Call } from './client.ts';
+import { callOf, type Call } from '../support/paced-client.ts';
+import { nested, op, putOp } from '../support/requests.ts';
+import { NOTHING, sum, type Tally } from '../support/tally.ts';
 import { LARGE_BYTES, LEASE, NAME, resultOf, spanOf, tallyOf, valueOf, weightOf } from './data.ts';
 import type { Entry, Span } from './data.ts';
-import { NOTHING, sum, type Tally } from './tally.ts';
 
 const { KVService, LeaseService, MaintenanceService, SortOrder, SortTarget } = rpc;
 
@@ -24,14 +25,6 @@ export interface Stored {
 }
 
 type Draw = (random: SimRandom, stored: Stored) => Request;
-
-export const op = (fields: Partial<rpc.RequestOp>): rpc.RequestOp => rpc.RequestOp.create(fields);
-
-export const putOp = (fields: Partial<rpc.PutRequest>): rpc.RequestOp =>
-  op({ requestPut: rpc.PutRequest.create(fields) });
-
-export const nested = (success: rpc.RequestOp[]): rpc.RequestOp =>
-  op({ requestTxn: rpc.TxnRequest.create({ success }) });
 
 /** Often all keys, and otherwise a part at the start or anywhere. */
 function drawSpan(random: SimRandom, entries: readonly Entry[]): Span {

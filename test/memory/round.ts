@@ -1,13 +1,14 @@
 // Clients that run at the same time, and the outcomes that the manual allows them.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SimRandom } from '../simulation/world/random.ts';
+import type { Client } from '../support/paced-client.ts';
+import { inParallel } from '../support/requests.ts';
+import { NOTHING, count, isEqual, sum, textOf, type Tally } from '../support/tally.ts';
 import type { Transport } from '../support/transports.ts';
-import type { Client } from './client.ts';
 import { MIB } from './data.ts';
 import type { Request } from './reads.ts';
-import { NOTHING, count, isEqual, sum, textOf, type Tally } from './tally.ts';
 import { follow, type Watch } from './watches.ts';
-import { inParallel, type Change } from './writes.ts';
+import type { Change } from './writes.ts';
 
 /** docs/reference/memory.md#size-limits */
 const REJECTED = /more than this member can spare/;

@@ -7,13 +7,13 @@ import * as rpc from '../../node/src/wire/gen/rpc.ts';
 import type { Method } from '../../node/src/wire/index.ts';
 import { limitMemory } from '../bench/pressure/cgroups.ts';
 import { SimRandom } from '../simulation/world/random.ts';
+import { ROOT, enableAuth, logIn } from '../support/accounts.ts';
 import { TestCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';
+import { CALL_TIMEOUT_MS, Client, callOf } from '../support/paced-client.ts';
 import type { Transport } from '../support/transports.ts';
-import { CALL_TIMEOUT_MS, Client, callOf } from './client.ts';
 import { NAME } from './data.ts';
 import { flagsOf, type Plan } from './plan.ts';
-import { ROOT, enableAuth, logIn } from './auth.ts';
 
 /** Without these variables, the launcher applies the image's settings. */
 const UNSET = ['NODE_OPTIONS', 'MALLOC_ARENA_MAX', 'UV_THREADPOOL_SIZE'];

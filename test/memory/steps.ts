@@ -4,13 +4,13 @@ import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import { CALL_BYTES } from '../../node/src/rpc/memory/account.ts';
 import { KVService } from '../../node/src/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
+import { callOf, within, type Client } from '../support/paced-client.ts';
+import { count } from '../support/tally.ts';
 import { TRANSPORTS } from '../support/transports.ts';
 import { isLowOnMemory } from './bulk.ts';
-import { callOf, within, type Client } from './client.ts';
 import { MIB } from './data.ts';
 import { Round, type Setting } from './round.ts';
 import type { Site } from './site.ts';
-import { count } from './tally.ts';
 
 /** Only a step with a call that hangs takes this long. */
 const STEP_TIMEOUT_MS = 600_000;

@@ -2,11 +2,11 @@
 import { Permission } from '../../node/src/wire/gen/auth.ts';
 import { AuthService, KVService } from '../../node/src/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
-import { addUser, logIn } from './auth.ts';
-import { Client, callOf } from './client.ts';
+import { addUser, logIn } from '../support/accounts.ts';
+import { Client, callOf } from '../support/paced-client.ts';
+import { inParallel } from '../support/requests.ts';
 import { keyOf } from './data.ts';
 import type { Steps, Task } from './steps.ts';
-import { inParallel } from './writes.ts';
 
 const READ_WRITE = 2;
 const WORKERS = 32;

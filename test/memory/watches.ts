@@ -1,9 +1,17 @@
 // Draws watchers of all keys, and checks that each receives all of its events.
 import * as rpc from '../../node/src/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
-import { callOf, type Call } from './client.ts';
+import { callOf, type Call } from '../support/paced-client.ts';
+import {
+  NOTHING,
+  count,
+  isEqual,
+  sum,
+  textOf,
+  type Message,
+  type Tally,
+} from '../support/tally.ts';
 import { spanOf, tallyOf, type Entry } from './data.ts';
-import { NOTHING, count, isEqual, sum, textOf, type Message, type Tally } from './tally.ts';
 import type { Change } from './writes.ts';
 
 const NO_PUT = 0;

@@ -1,16 +1,16 @@
 // Writes the keys, and draws the requests that then delete or overwrite each of them once.
 import * as rpc from '../../node/src/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
-import { callOf, type Call, type Client } from './client.ts';
+import { callOf, type Call, type Client } from '../support/paced-client.ts';
+import { TTL_SECONDS, inParallel, nested, op, putOp } from '../support/requests.ts';
+import { NOTHING } from '../support/tally.ts';
 import { LARGE_BYTES, LEASE, runsOf, spanOf, tallyOf, valueOf, weightOf } from './data.ts';
 import type { Entry } from './data.ts';
-import { nested, op, putOp, type Request } from './reads.ts';
-import { NOTHING } from './tally.ts';
+import type { Request } from './reads.ts';
 
 const { KVService, LeaseService } = rpc;
 const TXN_KEYS = 120;
 const FORMS = ['DeleteRange', 'Txn', 'nested Txn'] as const;
-export const TTL_SECONDS = 86_400;
 
 export interface Write extends Request {
   /** Has the same effect unless the write was applied, and returns no keys. */
@@ -23,18 +23,6 @@ export interface Change {
   /** The size of all new values. */
   readonly valueBytes: number;
   readonly writes: readonly Write[];
-}
-
-export async function inParallel<T>(
-  items: readonly T[],
-  workers: number,
-  run: (item: T) => Promise<unknown>,
-): Promise<void> {
-  const queue = items.values();
-  const work = async (): Promise<void> => {
-    for (const item of queue) await run(item);
-  };
-  await Promise.all(Array.from({ length: workers }, work));
 }
 
 export async function grantLeases(client: Client, entries: readonly Entry[]): Promise<void> {

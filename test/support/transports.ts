@@ -94,5 +94,8 @@ export class Transports implements Disposable {
 /** Maps `/etcdserverpb.Lease/LeaseGrant` to `/v3/lease/grant`. */
 export const routeOf = (path: string): string =>
   `/v3/${path.slice(path.lastIndexOf('.') + 1).toLowerCase()}`
-    .replace('lease/lease', 'lease/')
+    .replace(/(lease|auth)\/\1(?!enticate)/, '$1/')
+    .replace(/(user|role|member)(?=\w)/, '$1/')
+    .replace(/(grant|revoke)(role|permission)/, '$1')
+    .replace('kv/compact', 'kv/compaction')
     .replace('watch/watch', 'watch');

@@ -159,6 +159,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     ...['cluster-config', 'kubectl', 'local', 'node/reference'],
   ],
   'test/bench': [
+    'test/simulation',
     'api',
     'rpc',
     'test/chaos',

@@ -6,7 +6,11 @@
  * byte.
  */
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import type { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
+import type { TestMember } from '../../support/member.ts';
+
+interface Cluster {
+  readonly members: readonly TestMember[];
+}
 
 const TICK_US = 10_000;
 
@@ -28,7 +32,7 @@ export interface Usage extends ProcessUsage {
   readonly writtenBytes: number;
 }
 
-export function snapshot(cluster: EtcdctlCluster): Snapshot {
+export function snapshot(cluster: Cluster): Snapshot {
   const ids = processIds(cluster);
   return {
     processes: new Map(ids.map((pid) => [pid, usageOf(pid)])),
@@ -37,7 +41,7 @@ export function snapshot(cluster: EtcdctlCluster): Snapshot {
 }
 
 /** Resets each process's peak memory to its current usage. */
-export function resetPeak(cluster: EtcdctlCluster): void {
+export function resetPeak(cluster: Cluster): void {
   for (const pid of processIds(cluster)) {
     try {
       writeFileSync(`/proc/${pid}/clear_refs`, '5');
@@ -62,7 +66,7 @@ export function used(before: Snapshot, after: Snapshot): Usage {
 }
 
 /** The current memory of all members. Anonymous memory excludes mapped files. */
-export function memoryOf(cluster: EtcdctlCluster): {
+export function memoryOf(cluster: Cluster): {
   residentBytes: number;
   anonymousBytes: number;
 } {
@@ -76,21 +80,23 @@ export function memoryOf(cluster: EtcdctlCluster): {
  * member. Only the process's clock ticks include threads that have exited, so they are a lower
  * bound.
  */
-export function startCpuMeter(cluster: EtcdctlCluster): () => number {
-  const threadsBefore = threadCpuUs(cluster);
+export function startCpuMeter(cluster: Cluster): () => number {
+  const threadsBefore = threadCpuUs(processIds(cluster));
   const before = snapshot(cluster);
   return () => {
     let sumUs = 0;
-    for (const [id, us] of threadCpuUs(cluster)) sumUs += us - (threadsBefore.get(id) ?? 0);
+    for (const [id, us] of threadCpuUs(processIds(cluster)))
+      sumUs += us - (threadsBefore.get(id) ?? 0);
     // The user time and the system time of each member are rounded separately.
     const roundingUs = 2 * TICK_US * cluster.members.length;
     return Math.max(sumUs, used(before, snapshot(cluster)).cpuUs - roundingUs);
   };
 }
 
-function threadCpuUs(cluster: EtcdctlCluster): Map<string, number> {
+/** The CPU time of each thread of these processes, by its ID. */
+export function threadCpuUs(pids: readonly number[]): Map<string, number> {
   const threads = new Map<string, number>();
-  for (const pid of processIds(cluster)) {
+  for (const pid of pids) {
     for (const id of readdirSync(`/proc/${pid}/task`)) {
       try {
         const runNs = parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'), 10);
@@ -109,7 +115,7 @@ export function endedChildrenCpuUs(): number {
   return (Number(user) + Number(system)) * TICK_US;
 }
 
-function processIds(cluster: EtcdctlCluster): number[] {
+function processIds(cluster: Cluster): number[] {
   return cluster.members.filter(({ isRunning }) => isRunning).map(({ pid }) => pid);
 }
 

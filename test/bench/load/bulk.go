@@ -27,17 +27,10 @@ const (
 type scenario func(b *bulkLoad) (work func() error, err error)
 
 var scenarios = map[string]scenario{
-	"list-descending": listAll(clientv3.WithSort(clientv3.SortByKey, clientv3.SortDescend)),
-	"list-keys-only":  listAll(clientv3.WithKeysOnly()),
-	"list-changed":    (*bulkLoad).listChanged,
-	"watch-catch-up":  (*bulkLoad).catchUp,
-	"delete-watched":  (*bulkLoad).deleteWatched,
-	"lease-revoke":    (*bulkLoad).revokeLease,
-	"put-1mb":         (*bulkLoad).putLarge,
-	"json-put":        (*bulkLoad).jsonPut,
-	"json-get":        (*bulkLoad).jsonGet,
-	"json-list":       (*bulkLoad).jsonList,
-	"json-watch":      (*bulkLoad).jsonWatch,
+	"delete-watched": (*bulkLoad).deleteWatched,
+	"put-1mb":        (*bulkLoad).putLarge,
+	"json-get":       (*bulkLoad).jsonGet,
+	"json-watch":     (*bulkLoad).jsonWatch,
 }
 
 type bulkLoad struct {
@@ -70,48 +63,6 @@ func bulk(args []string) (result, error) {
 	return measureWithBystander(env, env.total, work)
 }
 
-func listAll(option clientv3.OpOption) scenario {
-	return func(b *bulkLoad) (func() error, error) { return b.lists(b.keys, option), nil }
-}
-
-func (b *bulkLoad) lists(expected int, option clientv3.OpOption) func() error {
-	return func() error {
-		return concurrently(b.total, 1, func(int) error {
-			response, err := b.client.Get(context.Background(), filledPrefix, clientv3.WithPrefix(), option)
-			if err != nil {
-				return err
-			}
-			return expectCount("keys", len(response.Kvs), expected)
-		})
-	}
-}
-
-// listChanged lists the keys of the fill's last transaction.
-func (b *bulkLoad) listChanged() (func() error, error) {
-	ctx := context.Background()
-	newest, err := b.client.Get(ctx, filledPrefix, clientv3.WithLastRev()...)
-	if err != nil {
-		return nil, err
-	}
-	since := clientv3.WithMinModRev(newest.Kvs[0].ModRevision)
-	changed, err := b.client.Get(ctx, filledPrefix, clientv3.WithPrefix(), since)
-	if err != nil {
-		return nil, err
-	}
-	return b.lists(len(changed.Kvs), since), nil
-}
-
-func (b *bulkLoad) catchUp() (func() error, error) {
-	return func() error {
-		return concurrently(b.total, 1, func(int) error {
-			ctx, cancel := context.WithCancel(context.Background())
-			defer cancel()
-			events := b.client.Watch(ctx, filledPrefix, clientv3.WithPrefix(), clientv3.WithRev(1))
-			return receive(events, b.keys)
-		})
-	}, nil
-}
-
 // deleteWatched deletes a prefix. Both the caller and a watcher receive the previous values.
 func (b *bulkLoad) deleteWatched() (func() error, error) {
 	const prefix = "deleted/"
@@ -131,18 +82,6 @@ func (b *bulkLoad) deleteWatched() (func() error, error) {
 	}, nil
 }
 
-func (b *bulkLoad) revokeLease() (func() error, error) {
-	ctx := context.Background()
-	lease, err := b.client.Grant(ctx, 600)
-	if err != nil {
-		return nil, err
-	}
-	return func() error {
-		_, err := b.client.Revoke(ctx, lease.ID)
-		return err
-	}, b.fill("leased/", clientv3.WithLease(lease.ID))
-}
-
 func (b *bulkLoad) putLarge() (func() error, error) {
 	value := randomValue(rand.New(rand.NewSource(1)), largeValue)
 	return func() error {
@@ -153,12 +92,12 @@ func (b *bulkLoad) putLarge() (func() error, error) {
 	}, nil
 }
 
-func (b *bulkLoad) fill(prefix string, options ...clientv3.OpOption) error {
+func (b *bulkLoad) fill(prefix string) error {
 	value := strings.Repeat("v", smallValue)
 	return concurrently((b.keys+keysPerTxn-1)/keysPerTxn, fillerClients, func(txn int) error {
 		var puts []clientv3.Op
 		for n := txn * keysPerTxn; n < min(b.keys, (txn+1)*keysPerTxn); n++ {
-			puts = append(puts, clientv3.OpPut(numberedKey(prefix, n), value, options...))
+			puts = append(puts, clientv3.OpPut(numberedKey(prefix, n), value))
 		}
 		_, err := b.client.Txn(context.Background()).Then(puts...).Commit()
 		return err

@@ -61,28 +61,10 @@ func (b *bulkLoad) post(path string, request fields, expectedKeys int) error {
 // countKeys does not parse the text, which would take the server's CPU.
 func countKeys(text []byte) int { return bytes.Count(text, []byte(`"key"`)) }
 
-func (b *bulkLoad) jsonPut() (func() error, error) {
-	value := bytes.Repeat([]byte("v"), smallValue)
-	return func() error {
-		return concurrently(b.total, jsonClients, func(i int) error {
-			key := numberedKey("json/", i%b.keys)
-			return b.post("kv/put", fields{"key": []byte(key), "value": value}, 0)
-		})
-	}, nil
-}
-
 func (b *bulkLoad) jsonGet() (func() error, error) {
 	return func() error {
 		return concurrently(b.total, jsonClients, func(i int) error {
 			return b.post("kv/range", fields{"key": []byte(numberedKey(filledPrefix, i%b.keys))}, 1)
-		})
-	}, nil
-}
-
-func (b *bulkLoad) jsonList() (func() error, error) {
-	return func() error {
-		return concurrently(b.total, 1, func(int) error {
-			return b.post("kv/range", prefixFields(filledPrefix), b.keys)
 		})
 	}, nil
 }

@@ -83,12 +83,7 @@ export const SECTIONS: readonly Section[] = [
     title: 'Large requests',
     text: 'One member without TLS has 200,000 values of 256 bytes. A bystander reads one small key every 20 ms on its own connection.',
     entries: [
-      bulk('list-descending', 'List of all keys, in descending order'),
-      bulk('list-keys-only', 'List of all keys, without values'),
-      bulk('list-changed', 'List of the 100 keys that changed since a revision'),
-      bulk('watch-catch-up', 'Watcher that catches up on all keys'),
       bulk('delete-watched', 'Delete of 100,000 keys, with previous values and a watcher'),
-      bulk('lease-revoke', 'Revocation of a lease with 50,000 keys'),
       bulk('put-1mb', 'Put of 1 MB, 4 clients'),
     ],
   },
@@ -97,8 +92,6 @@ export const SECTIONS: readonly Section[] = [
     text: 'The member and the bystander are those of the large requests.',
     entries: [
       bulk('json-get', 'JSON get, 50 clients'),
-      bulk('json-put', 'JSON put, 50 clients'),
-      bulk('json-list', 'JSON list of all keys'),
       bulk('json-watch', 'Delete of 8,000 keys, with 30 JSON watchers'),
     ],
   },

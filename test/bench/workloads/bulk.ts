@@ -14,18 +14,11 @@ interface Scenario {
   readonly keys: number;
 }
 
-/** The writes come last, because a watcher that catches up also scans their history. */
+/** These exceed the sizes and the numbers of clients of `npm run bench:search`. */
 const SCENARIOS: readonly Scenario[] = [
-  { name: 'list-descending', requests: 3, keys: FILLED_KEYS },
-  { name: 'list-keys-only', requests: 10, keys: FILLED_KEYS },
-  { name: 'list-changed', requests: 10, keys: FILLED_KEYS },
-  { name: 'watch-catch-up', requests: 2, keys: FILLED_KEYS },
-  { name: 'json-list', requests: 1, keys: FILLED_KEYS },
   { name: 'json-get', requests: 10_000, keys: FILLED_KEYS },
-  { name: 'json-put', requests: 10_000, keys: 1_000 },
   { name: 'json-watch', requests: 1, keys: 8_000 },
   { name: 'delete-watched', requests: 1, keys: 100_000 },
-  { name: 'lease-revoke', requests: 1, keys: 50_000 },
   { name: 'put-1mb', requests: 150, keys: 1 },
 ];
 

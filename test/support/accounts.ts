@@ -1,6 +1,6 @@
 // Creates users and logs them in.
 import { AuthService } from '../../node/src/wire/gen/rpc.ts';
-import { callOf, type Client } from './client.ts';
+import { callOf, type Client } from './paced-client.ts';
 
 export const ROOT = 'root';
 export const PASSWORD = 'password';

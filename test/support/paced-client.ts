@@ -8,7 +8,7 @@ import { grpcMessage } from '../../node/src/rpc/testing/raw-client.ts';
 import { METHOD_MESSAGES } from '../../node/src/wire/gen/json-fields.ts';
 import { decode, encode, type Method } from '../../node/src/wire/index.ts';
 import { jsonFromMessage } from '../../node/src/wire/json/to-json.ts';
-import { routeOf, type Transport } from '../support/transports.ts';
+import { routeOf, type Transport } from './transports.ts';
 import { parseWithoutValues, type Message } from './tally.ts';
 
 const PREFIX_BYTES = 5;
