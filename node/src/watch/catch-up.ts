@@ -1,7 +1,9 @@
 // Serves watchers that are behind. Each step reads one batch starting at the first watcher's
 // revision, serves every watcher whose revision is in that batch, and moves them to the back of the
-// queue. Every watcher therefore makes progress, and watchers at the same revision stay together. A
-// very large revision takes several steps and is delivered after the last one.
+// queue. Every watcher therefore makes progress, and watchers at the same revision stay together.
+// Every other step starts at the oldest revision instead, so that watchers which came later join
+// those ahead of them, and the history is not read once for each group. A very large revision
+// takes several steps and is delivered after the last one.
 import { assert } from '../base/assert.ts';
 import { DataLossError } from '../base/errors.ts';
 import { empty } from '../base/lists.ts';
@@ -65,6 +67,10 @@ export class CatchUp {
   /** Watchers added in the middle of a revision, which have missed its first events. */
   private readonly late = new Set<Watcher>();
   private running = false;
+  private isOldestNext = false;
+  /** What a full sink rejects is read again, so reads shrink while that happens. */
+  private readBytes: number;
+  private wasTooMuch = false;
 
   constructor(store: WatchableStore, groups: WatcherGroups, options: CatchUpOptions) {
     this.store = store;
@@ -78,6 +84,7 @@ export class CatchUp {
       maxBytes: options.maxBytes ?? MAX_BYTES,
       wants: (key) => this.index.has(key),
     };
+    this.readBytes = this.limits.maxBytes;
   }
 
   get heldBytes(): number {
@@ -129,8 +136,10 @@ export class CatchUp {
       this.read(this.unfinished);
       return;
     }
-    const front = this.firstReady();
-    if (front === undefined) return;
+    const first = this.firstReady();
+    if (first === undefined) return;
+    const front = this.isOldestNext ? this.oldestReady(first) : first;
+    this.isOldestNext = !this.isOldestNext;
     const lo = front.minRevision;
     if (this.isCompacted(lo)) this.endCompacted(front);
     else this.read({ lo, revision: lo, sub: 0 });
@@ -142,7 +151,7 @@ export class CatchUp {
       return;
     }
     assert(revision >= this.store.compactRevision, 'compacted history is not read');
-    const limits = { ...this.limits, fromSub: sub };
+    const limits = { ...this.limits, maxBytes: this.readBytes, fromSub: sub };
     const slice = this.eventsFrom(revision, limits, lo);
     if (slice === undefined) return;
     const { nextRevision, nextSub } = slice;
@@ -184,6 +193,10 @@ export class CatchUp {
       const { minRevision } = watcher;
       if (minRevision >= lo && minRevision < nextRevision) this.advance(watcher, nextRevision);
     }
+    const { maxBytes } = this.limits;
+    const wantedBytes = this.wasTooMuch ? this.readBytes / 4 : 2 * this.readBytes;
+    this.readBytes = Math.min(Math.max(wantedBytes, maxBytes / 16), maxBytes);
+    this.wasTooMuch = false;
     this.admitLate();
   }
 
@@ -237,6 +250,13 @@ export class CatchUp {
     return undefined;
   }
 
+  private oldestReady(first: Watcher): Watcher {
+    let oldest = first;
+    for (const watcher of this.queue)
+      if (watcher.minRevision < oldest.minRevision && !watcher.stream.blocked) oldest = watcher;
+    return oldest;
+  }
+
   /** Adds an event to the batch of each matching watcher whose revision is at least `lo`. */
   private collect(event: SharedEvent, lo: number, wanting: Set<Watcher>): void {
     this.index.match(event.key, this.lists);
@@ -260,6 +280,9 @@ export class CatchUp {
     if (watcher.state !== 'behind') return;
     const { stream } = watcher;
     if (batch !== undefined && !stream.admits(watcher, batch)) {
+      // The revisions before its first event need not be read again.
+      watcher.minRevision = batch[0]?.revision ?? watcher.minRevision;
+      this.wasTooMuch = true;
       this.park(watcher);
       return;
     }
