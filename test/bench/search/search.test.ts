@@ -20,7 +20,7 @@ test.each([
   [costs(10, cost(100), cost(90)), ['cpu'], false],
   [costs(0.1, cost(4), cost(1)), [], false],
   [costs(10, cost(100, 30), cost(200, 8)), ['wait'], false],
-  [costs(10, cost(100, 400), cost(200, 900)), ['wait'], true],
+  [costs(10, cost(120, 400), cost(200, 900)), ['wait'], true],
 ])('costs %# miss the right targets', (found, misses, isFar) => {
   expect([missesOf(found), isCliff(found)]).toEqual([misses, isFar]);
 });

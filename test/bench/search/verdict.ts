@@ -20,6 +20,8 @@ const NOISE_MS = 5;
 const MAX_GROWTH = 13;
 const MAX_WAIT_MS = 100;
 const CLIFF = 3;
+/** Compiling its code alone can make a shorter job three times as slow. */
+const CLIFF_MS = 100;
 
 export const growthOf = ({ small, large }: Costs, server: keyof Pair = 'ours'): number =>
   large[server].cpuMs / Math.max(small[server].cpuMs, NOISE_MS);
@@ -50,6 +52,7 @@ export function lowest(a: Pair, b: Pair): Pair {
 
 /** Whether a miss is too large to be noise. */
 export const isCliff = (costs: Costs): boolean =>
+  costs.large.ours.cpuMs > CLIFF_MS &&
   Object.values(MEASURES).some((measure) => measure(costs) > CLIFF);
 
 /** Whether V8 was probably still compiling the shape's code in the earlier runs. */

@@ -101,7 +101,9 @@ const resume: Draw = (random) => {
     needsGrpc: options.many,
     prepare: (scene) => {
       const { data, revisions } = scene;
-      const length = options.many ? Math.min(operationsOf(scene), liveKeys(data)) : 1;
+      // A history grows with the size, so its number of watchers must not.
+      const many = data.versions > 1 ? data.keys : Math.min(operationsOf(scene), liveKeys(data));
+      const length = options.many ? many : 1;
       const fields = { prevKv: options.prevKv, startRevision: revisions.empty + 1 };
       const keys = numbers(length).map((at) => keyOf(data, liveNumber(data, at)));
       const watchers = keys.map((key) => ({ key, ...fields }));
