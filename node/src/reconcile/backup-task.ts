@@ -9,7 +9,7 @@ import { BACKUP_DUE_HOURS, storedBackupStatus } from '../wire/backup-status.ts';
 import { isScheduled, isStuck, listJobs } from './jobs.ts';
 import { deferred, degraded, upToDate, type Outcome, type Task, type TaskDeps } from './task.ts';
 import { growBackupVolume, reportGrowth } from './volumes/grow.ts';
-import { readRecord } from './volumes/observe.ts';
+import { readRecord } from './observation/observe.ts';
 
 const HOUR_MS = 3_600_000;
 /** Time to pull the image and attach the volume. */

@@ -5,7 +5,7 @@ import { PODS, STATEFUL_SETS, podHost, podHosts } from '../kubernetes/index.ts';
 import { createAuthority, issueLeaf, readAuthority, type Pair } from '../pki/index.ts';
 import { withRemarks } from './certificate-report.ts';
 import { ROLES, wantedLeaves, type Role } from '../rotation/names.ts';
-import { observe } from '../rotation/objects.ts';
+import { observe } from '../rotation/secrets/observe.ts';
 import { upToDate } from './task.ts';
 import { ISSUER_SETTINGS, putLeaf } from '../rotation/testing/issuers.ts';
 import { testKit } from '../cluster-config/testing/kit.ts';

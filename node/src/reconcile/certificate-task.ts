@@ -1,6 +1,6 @@
 // The task for certificates and the TLS policy: observe, plan, check the gate, and act.
 import type { KitFile } from '../cluster-config/index.ts';
-import { act } from '../rotation/act.ts';
+import { act } from '../rotation/secrets/act.ts';
 import { closeUntilFirstPass } from './clients/first-start.ts';
 import { probeIntervalMs, validityOf, withRemarks } from './certificate-report.ts';
 import { ClientGrace, graceMs, type GraceDeps } from './client-grace.ts';
@@ -11,7 +11,7 @@ import { recordGenerations, tlsGenerations } from './generations.ts';
 import { leafFingerprint } from '../rotation/certificates.ts';
 import { reviewCertificates } from '../rotation/issuers/review.ts';
 import { ROLES, probeSecret } from '../rotation/names.ts';
-import { observe, type Snapshot } from '../rotation/objects.ts';
+import { observe, type Snapshot } from '../rotation/secrets/observe.ts';
 import { awaitClients, cutOffText, keptForClients, outdatedLines } from './old-clients.ts';
 import { plan } from '../rotation/plan.ts';
 import { queryAll, refresh } from './pods.ts';

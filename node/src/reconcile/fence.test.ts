@@ -3,7 +3,7 @@ import { KubernetesError, PODS, STATEFUL_SETS } from '../kubernetes/index.ts';
 import { assertUnchanged } from './fence.ts';
 import { refresh } from './pods.ts';
 import { MemoryApi } from '../kubernetes/testing/memory-api.ts';
-import { observeCluster } from './volumes/observe.ts';
+import { observeCluster } from './observation/observe.ts';
 
 const KIT = { namespace: 'db', name: 'binnacle' };
 

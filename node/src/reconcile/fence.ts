@@ -9,7 +9,7 @@ import {
   type ObjectApi,
 } from '../kubernetes/index.ts';
 import { REFRESH } from './pods.ts';
-import type { Observed, Slot } from './volumes/observe.ts';
+import type { Observed, Slot } from './observation/observe.ts';
 
 /** The last stop that was announced: the pod's name, its resource version, and the time. */
 const STOPPING = 'binnacle.dev/stopping';

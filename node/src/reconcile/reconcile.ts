@@ -15,14 +15,14 @@ import { ClientTask } from './clients/task.ts';
 import type { ControlLoopDeps, Tasks } from './control/control-loop.ts';
 import { runForever, runOnce, type RunOptions } from './control/run.ts';
 import { membersTask } from './members/members-task.ts';
-import { observe } from '../rotation/objects.ts';
+import { observe } from '../rotation/secrets/observe.ts';
 import { newestKit } from './configuration.ts';
 import { queryClientPort } from './client-names.ts';
 import { queryOverHttp } from './pods.ts';
 import { clientCheck } from './rollout/client-check.ts';
 import { RolloutTask } from './rollout/task.ts';
 import type { TaskOptions } from './task.ts';
-import { queryPodOverHttp } from './volumes/observe.ts';
+import { queryPodOverHttp } from './observation/observe.ts';
 import { VolumeTask } from './volumes/task.ts';
 
 export interface ReconcileOptions

@@ -10,7 +10,7 @@ import type {
 } from '../kubernetes/index.ts';
 import type { QueryClientPort } from './client-names.ts';
 import type { QueryMember } from './pods.ts';
-import type { QueryPod } from './volumes/observe.ts';
+import type { QueryPod } from './observation/observe.ts';
 
 export interface TaskOptions {
   /** How long a step may wait before it is reported as failed. */

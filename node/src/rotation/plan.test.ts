@@ -2,7 +2,7 @@
 import { generateKeyPairSync, webcrypto } from 'node:crypto';
 import { beforeEach, expect, it } from 'vitest';
 import { CONFIG_MAPS, SECRETS, type Secret } from '../kubernetes/index.ts';
-import { act } from './act.ts';
+import { act } from './secrets/act.ts';
 import { readableCertificates } from './certificates.ts';
 import { ROLES } from './names.ts';
 import { testKit } from '../cluster-config/testing/kit.ts';

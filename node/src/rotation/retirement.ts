@@ -16,7 +16,7 @@ import {
 } from './rotation-state.ts';
 import { keepsOldClients } from './links.ts';
 import { ROLES, policyConfigMap } from './names.ts';
-import { REINSTATE } from './objects.ts';
+import { REINSTATE } from './secrets/observe.ts';
 import type { Action, PlanInput, Step } from './step.ts';
 import { marksOf, oldCasOf, type Signer } from './trust.ts';
 

@@ -1,7 +1,7 @@
 // The steps of each kind of change, with what each waits for.
 import { expect, test } from 'vitest';
 import type { KitFile, KitTls } from '../cluster-config/index.ts';
-import { act } from './act.ts';
+import { act } from './secrets/act.ts';
 import type { Step } from './step.ts';
 import { ISSUER_SETTINGS, OutsideCa } from './testing/issuers.ts';
 import { testClient, testKit } from '../cluster-config/testing/kit.ts';

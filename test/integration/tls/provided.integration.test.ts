@@ -22,7 +22,7 @@ import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import type { Credentials } from '../../../node/src/platform/x509/trial.ts';
 import { reviewCertificates } from '../../../node/src/rotation/issuers/review.ts';
 import { ROLES, byRole, type Role } from '../../../node/src/rotation/names.ts';
-import { observe } from '../../../node/src/rotation/objects.ts';
+import { observe } from '../../../node/src/rotation/secrets/observe.ts';
 import { ISSUER_SETTINGS, putLeaf } from '../../../node/src/rotation/testing/issuers.ts';
 import { testKit } from '../../../node/src/cluster-config/testing/kit.ts';
 import { Planner } from '../../../node/src/rotation/testing/planner.ts';

@@ -4,11 +4,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KitFile } from '../../cluster-config/index.ts';
 import type { Pair, WantedLeaf } from '../../pki/index.ts';
-import { requestReissue } from '../../rotation/act.ts';
+import { requestReissue } from '../../rotation/secrets/act.ts';
 import { commonNameOf, leafFingerprint } from '../../rotation/certificates.ts';
 import { anchorsOf, chainsTo } from '../../rotation/checks.ts';
 import { issuedAtMs, newestIssued, nextCas } from '../../rotation/issuers/cert-manager.ts';
-import { observe, storedLeaf } from '../../rotation/objects.ts';
+import { observe, storedLeaf } from '../../rotation/secrets/observe.ts';
 import {
   CERTIFICATES,
   SECRETS,

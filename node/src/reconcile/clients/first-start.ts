@@ -2,7 +2,7 @@
 // the first pass has enabled authentication.
 import type { KitFile } from '../../cluster-config/index.ts';
 import { commonNameOf } from '../../rotation/certificates.ts';
-import type { Snapshot } from '../../rotation/objects.ts';
+import type { Snapshot } from '../../rotation/secrets/observe.ts';
 import type { ObjectApi } from '../../kubernetes/index.ts';
 import {
   CLIENT_STATE_FILE,

@@ -6,7 +6,7 @@ import type { ClientOptions } from '../../client/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
 import { commonNameOf, type StoredLeaf } from '../../rotation/certificates.ts';
 import { kitConfigMap, recordConfigMap } from '../../kubernetes/object-names.ts';
-import { isPlaceholder, observe, readPolicyMaps } from '../../rotation/objects.ts';
+import { isPlaceholder, observe, readPolicyMaps } from '../../rotation/secrets/observe.ts';
 import { newestKit } from '../configuration.ts';
 import {
   CONFIG_MAPS,

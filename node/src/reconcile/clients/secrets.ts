@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
-import { base64, annotated } from '../../rotation/act.ts';
-import { WRITTEN_AT, observe, textsOf, writtenAt } from '../../rotation/objects.ts';
+import { base64, annotated } from '../../rotation/secrets/act.ts';
+import { WRITTEN_AT, observe, textsOf, writtenAt } from '../../rotation/secrets/observe.ts';
 import {
   RBAC_ROLES,
   SECRETS,

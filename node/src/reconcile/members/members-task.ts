@@ -19,8 +19,8 @@ import {
   type TaskDeps,
   type TaskOptions,
 } from '../task.ts';
-import { obstaclesAmong, surplusMembers, viewsOf, type Obstacle } from '../volumes/health.ts';
-import { observeCluster, type ClusterState } from '../volumes/observe.ts';
+import { obstaclesAmong, surplusMembers, viewsOf, type Obstacle } from '../observation/health.ts';
+import { observeCluster, type ClusterState } from '../observation/observe.ts';
 import { admitPinnedMembers } from './pinned-members.ts';
 
 /**

@@ -6,7 +6,7 @@ import { Client, op, type ClientOptions } from '../../client/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
 import { loginIn, loginSecret } from '../clients/passwords.ts';
 import { usesPasswords } from '../clients/secret-contents.ts';
-import { observe, textsOf } from '../../rotation/objects.ts';
+import { observe, textsOf } from '../../rotation/secrets/observe.ts';
 import {
   CLIENT_PORT,
   SECRETS,

@@ -8,8 +8,8 @@ import {
   type Pod,
   type StatefulSet,
 } from '../../kubernetes/index.ts';
-import { obstaclesAmong, viewsOf, type Obstacle } from '../volumes/health.ts';
-import type { Observed, Slot } from '../volumes/observe.ts';
+import { obstaclesAmong, viewsOf, type Obstacle } from '../observation/health.ts';
+import type { Observed, Slot } from '../observation/observe.ts';
 import { isTerminating } from '../volumes/steps.ts';
 
 /** A plain restart takes less, and keeps the member's template. */

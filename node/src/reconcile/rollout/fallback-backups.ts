@@ -17,7 +17,7 @@ import {
 } from '../../kubernetes/index.ts';
 import { endJob, hasEnded, isStuck, listJobs } from '../jobs.ts';
 import type { TaskDeps } from '../task.ts';
-import type { ClusterState } from '../volumes/observe.ts';
+import type { ClusterState } from '../observation/observe.ts';
 
 const KEPT_SECONDS = 24 * 3600;
 

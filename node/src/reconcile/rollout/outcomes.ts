@@ -1,7 +1,7 @@
 // What the status says about a rollout that takes no step.
 import { isReady, strategyOf, trialPodName, userPartition } from '../../kubernetes/index.ts';
 import { deferred, failed, progressing, upToDate, waitingText, type Outcome } from '../task.ts';
-import type { Observed } from '../volumes/observe.ts';
+import type { Observed } from '../observation/observe.ts';
 import { outdatedSlots, type RolloutStep } from './plan.ts';
 import { isUpdated, type Proof } from './proof.ts';
 import { FAILED, type Failure } from './record.ts';

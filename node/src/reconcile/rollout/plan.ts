@@ -11,8 +11,8 @@ import {
   userPartition,
   type Strategy,
 } from '../../kubernetes/index.ts';
-import { obstaclesAmong, surplusMembers, viewsOf, type Obstacle } from '../volumes/health.ts';
-import type { Observed, Slot } from '../volumes/observe.ts';
+import { obstaclesAmong, surplusMembers, viewsOf, type Obstacle } from '../observation/health.ts';
+import type { Observed, Slot } from '../observation/observe.ts';
 import { isTerminating, wait, type Wait } from '../volumes/steps.ts';
 import { hasNewTemplate, isDown, isStuck, obstaclesToStopping, DOWN_AFTER_MS } from './evidence.ts';
 import { isUpdated, type Proof } from './proof.ts';

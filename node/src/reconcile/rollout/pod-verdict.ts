@@ -9,7 +9,7 @@ import {
   type WorkloadEvent,
 } from '../../kubernetes/index.ts';
 import { jsonRecordIn } from '../../platform/json-record.ts';
-import type { Slot } from '../volumes/observe.ts';
+import type { Slot } from '../observation/observe.ts';
 import type { Duration } from './durations.ts';
 
 /** For what has no deadline of its own: a new node, an image pull, or a volume that is attached. */

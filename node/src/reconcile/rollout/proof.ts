@@ -10,7 +10,7 @@ import {
   type Pod,
   type Strategy,
 } from '../../kubernetes/index.ts';
-import type { Observed, Slot } from '../volumes/observe.ts';
+import type { Observed, Slot } from '../observation/observe.ts';
 import { isTerminating } from '../volumes/steps.ts';
 import type { Rejection } from './client-check.ts';
 import { hasNewTemplate, isStuck } from './evidence.ts';

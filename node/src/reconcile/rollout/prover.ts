@@ -10,8 +10,8 @@ import {
   type WorkloadEvent,
 } from '../../kubernetes/index.ts';
 import type { TaskDeps } from '../task.ts';
-import { viewsOf } from '../volumes/health.ts';
-import type { ClusterState, Slot } from '../volumes/observe.ts';
+import { viewsOf } from '../observation/health.ts';
+import type { ClusterState, Slot } from '../observation/observe.ts';
 import type { CheckClients, Rejection } from './client-check.ts';
 import { Durations } from './durations.ts';
 import type { Replace } from './plan.ts';

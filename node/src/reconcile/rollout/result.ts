@@ -9,7 +9,7 @@ import {
   type Deployment,
 } from '../../kubernetes/index.ts';
 import type { TaskDeps } from '../task.ts';
-import type { Observed } from '../volumes/observe.ts';
+import type { Observed } from '../observation/observe.ts';
 
 /** After this time, the tools give up on a rollout that has neither finished nor failed. */
 const GATE_DEADLINE_SECONDS = 2_400;

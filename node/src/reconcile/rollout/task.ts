@@ -27,7 +27,7 @@ import {
   type Task,
   type TaskDeps,
 } from '../task.ts';
-import { observeCluster, type ClusterState, type Observed } from '../volumes/observe.ts';
+import { observeCluster, type ClusterState, type Observed } from '../observation/observe.ts';
 import { isTerminating, type Wait } from '../volumes/steps.ts';
 import { unhealthyAmong } from './evidence.ts';
 import { keepBackupsRunning } from './fallback-backups.ts';

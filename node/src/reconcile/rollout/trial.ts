@@ -16,7 +16,7 @@ import {
 import { policyConfigMap } from '../../rotation/names.ts';
 import { refresh } from '../pods.ts';
 import type { TaskDeps } from '../task.ts';
-import type { Observed } from '../volumes/observe.ts';
+import type { Observed } from '../observation/observe.ts';
 import { isTerminating } from '../volumes/steps.ts';
 import { headlessService } from '../volumes/write.ts';
 import { outdatedSlots } from './plan.ts';

@@ -15,7 +15,7 @@ import {
   podName,
   recordConfigMap,
 } from '../../kubernetes/object-names.ts';
-import { issuerSecrets } from '../../rotation/objects.ts';
+import { issuerSecrets } from '../../rotation/secrets/observe.ts';
 import type { Asked } from '../../kubernetes/testing/memory-api.ts';
 import { LEASES, SPARE_ORDINAL, fallbackJobName, trialPodName } from '../../kubernetes/index.ts';
 

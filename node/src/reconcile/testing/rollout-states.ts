@@ -7,7 +7,7 @@ import {
   type StatefulSet,
 } from '../../kubernetes/index.ts';
 import type { RolloutState } from '../rollout/plan.ts';
-import type { Slot } from '../volumes/observe.ts';
+import type { Slot } from '../observation/observe.ts';
 
 const NOW_MS = 1_000_000;
 const STRANDED = "didn't match Pod's node affinity/selector, had volume node affinity conflict";

@@ -14,7 +14,7 @@ import {
   type StatefulSet,
 } from '../../kubernetes/index.ts';
 import { claimName } from '../../kubernetes/object-names.ts';
-import type { ClusterState } from './observe.ts';
+import type { ClusterState } from '../observation/observe.ts';
 
 /** storage.class when the claim was created. The API server replaces an empty one in the spec. */
 const REQUESTED_CLASS = 'binnacle.dev/storage-class';

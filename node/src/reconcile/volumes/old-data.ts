@@ -2,7 +2,7 @@
 // has lived through one is therefore deleted only if its member reports no such data, or a person
 // agrees.
 import { DATA_EPOCH } from './claims.ts';
-import type { ClusterState, Slot } from './observe.ts';
+import type { ClusterState, Slot } from '../observation/observe.ts';
 import type { Marks, VolumeStep } from './steps.ts';
 
 /** The operator sets this annotation on a claim, and the reconciler removes it. */

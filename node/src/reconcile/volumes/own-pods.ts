@@ -11,7 +11,7 @@ import {
   type StatefulSet,
 } from '../../kubernetes/index.ts';
 import { claimName, podName } from '../../kubernetes/object-names.ts';
-import type { ClusterState, Slot } from './observe.ts';
+import type { ClusterState, Slot } from '../observation/observe.ts';
 
 const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 

@@ -18,8 +18,8 @@ import {
   storageGenerationOf,
 } from '../../kubernetes/index.ts';
 import { isAsConfigured, isCreatedByReconciler, isUnused } from './claims.ts';
-import { obstaclesAmong, surplusMembers, viewsOf } from './health.ts';
-import type { ClusterState, Slot } from './observe.ts';
+import { obstaclesAmong, surplusMembers, viewsOf } from '../observation/health.ts';
+import type { ClusterState, Slot } from '../observation/observe.ts';
 import { mayHoldOldData, protectOldData } from './old-data.ts';
 import { DONE, isTerminating, wait, type VolumeStep } from './steps.ts';
 import { isEmpty, planStopped, planUpkeep, standsInFor } from './upkeep.ts';

@@ -1,6 +1,6 @@
 // The steps of a volume replacement.
-import type { Obstacle } from './health.ts';
-import type { Slot } from './observe.ts';
+import type { Obstacle } from '../observation/health.ts';
+import type { Slot } from '../observation/observe.ts';
 import type { PodSource } from './own-pods.ts';
 
 /** An annotation that is null is removed. */

@@ -18,8 +18,8 @@ import {
   type TaskOptions,
 } from '../task.ts';
 import { growVolumes, reportGrowth } from './grow.ts';
-import type { Obstacle } from './health.ts';
-import { observeCluster, type ClusterState } from './observe.ts';
+import type { Obstacle } from '../observation/health.ts';
+import { observeCluster, type ClusterState } from '../observation/observe.ts';
 import { planVolumes } from './plan.ts';
 import type { Wait, Write } from './steps.ts';
 import { textOf, write } from './write.ts';

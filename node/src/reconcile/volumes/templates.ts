@@ -18,7 +18,7 @@ import {
   strategyOf,
   type LastPod,
 } from '../../kubernetes/index.ts';
-import type { ClusterState, Slot } from './observe.ts';
+import type { ClusterState, Slot } from '../observation/observe.ts';
 import { newestSource, type PodSource } from './own-pods.ts';
 import { isTerminating, wait, type Marks, type Wait, type Write } from './steps.ts';
 

@@ -17,8 +17,8 @@ import {
   isCreatedByReconciler,
   isUnused,
 } from './claims.ts';
-import { obstaclesAmong, viewsOf } from './health.ts';
-import type { ClusterState, Slot } from './observe.ts';
+import { obstaclesAmong, viewsOf } from '../observation/health.ts';
+import type { ClusterState, Slot } from '../observation/observe.ts';
 import { oldDataMarks, protectOldData } from './old-data.ts';
 import { newestSource } from './own-pods.ts';
 import { isTerminating, wait, type Marks, type VolumeStep } from './steps.ts';

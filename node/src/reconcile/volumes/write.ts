@@ -14,7 +14,7 @@ import {
 } from '../../kubernetes/index.ts';
 import { wakeController } from '../pods.ts';
 import { HANDOVER, generationMarks, newClaim } from './claims.ts';
-import type { ClusterState, Observed } from './observe.ts';
+import type { ClusterState, Observed } from '../observation/observe.ts';
 import { standsInFor } from './upkeep.ts';
 import type { Write } from './steps.ts';
 import { controlledBy, replicaPod, sparePod } from './own-pods.ts';

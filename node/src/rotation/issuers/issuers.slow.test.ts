@@ -12,7 +12,7 @@ import {
 } from '../../pki/index.ts';
 import { readableCertificates } from '../certificates.ts';
 import { ROLES, wantedLeaves, type Role } from '../names.ts';
-import { REINSTATE } from '../objects.ts';
+import { REINSTATE } from '../secrets/observe.ts';
 import { ISSUER_SETTINGS, putLeaf } from '../testing/issuers.ts';
 import { testKit } from '../../cluster-config/testing/kit.ts';
 import { DAY_MS, Planner, kinds } from '../testing/planner.ts';

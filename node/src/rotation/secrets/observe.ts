@@ -1,5 +1,5 @@
 // Reads the planner's inputs from the API, and keeps the objects for subsequent updates.
-import type { KitFile } from '../cluster-config/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   SECRETS,
@@ -13,10 +13,10 @@ import {
   type KubernetesObject,
   type Secret,
   type StatefulSet,
-} from '../kubernetes/index.ts';
-import { mergeRetirements } from '../server-flags/tls-policy.ts';
-import { parseAuthority } from './authority-state.ts';
-import { splitLinks, type StoredLeaf } from './certificates.ts';
+} from '../../kubernetes/index.ts';
+import { mergeRetirements } from '../../server-flags/tls-policy.ts';
+import { parseAuthority } from '../authority-state.ts';
+import { splitLinks, type StoredLeaf } from '../certificates.ts';
 import {
   authoritySecret,
   byRole,
@@ -27,11 +27,11 @@ import {
   secretNames,
   sourceKeys,
   sourceNames,
-} from './names.ts';
-import { recordConfigMap } from '../kubernetes/object-names.ts';
-import { mergePolicies, parsePolicy, targetPolicy, writePolicy, type Policy } from './policy.ts';
-import type { Observed } from './step.ts';
-import { TRUST_KEY, oldCasOf, parseTrust, trustFrom, writeTrust, type Trust } from './trust.ts';
+} from '../names.ts';
+import { recordConfigMap } from '../../kubernetes/object-names.ts';
+import { mergePolicies, parsePolicy, targetPolicy, writePolicy, type Policy } from '../policy.ts';
+import type { Observed } from '../step.ts';
+import { TRUST_KEY, oldCasOf, parseTrust, trustFrom, writeTrust, type Trust } from '../trust.ts';
 
 export const WRITTEN_AT = 'binnacle.dev/written-at';
 export const GENERATION = 'binnacle.dev/certificate-generation';

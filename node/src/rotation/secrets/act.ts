@@ -1,6 +1,6 @@
 // Executes one planned action by writing one object, or the policy and its copy. An object that
 // changed after it was read is not overwritten; the reconciler plans again instead.
-import type { KitFile } from '../cluster-config/index.ts';
+import type { KitFile } from '../../cluster-config/index.ts';
 import {
   bundleOf,
   createAuthority,
@@ -8,12 +8,12 @@ import {
   issueLink,
   readAuthority,
   type Pair,
-} from '../pki/index.ts';
-import { assert, present } from '../base/index.ts';
-import { CA_ORGANIZATION, writeAuthority, type AuthorityState } from './authority-state.ts';
-import { withLinks } from './certificates.ts';
-import { authoritySecret, caCopySecret, secretNames, wantedLeaves, type Role } from './names.ts';
-import { podName, recordConfigMap } from '../kubernetes/object-names.ts';
+} from '../../pki/index.ts';
+import { assert, present } from '../../base/index.ts';
+import { CA_ORGANIZATION, writeAuthority, type AuthorityState } from '../authority-state.ts';
+import { withLinks } from '../certificates.ts';
+import { authoritySecret, caCopySecret, secretNames, wantedLeaves, type Role } from '../names.ts';
+import { podName, recordConfigMap } from '../../kubernetes/object-names.ts';
 import {
   GENERATION,
   LINKS_KEY,
@@ -22,7 +22,7 @@ import {
   WRITTEN_AT,
   policyData,
   type Snapshot,
-} from './objects.ts';
+} from './observe.ts';
 import {
   CONFIG_MAPS,
   SECRETS,
@@ -33,10 +33,10 @@ import {
   type ObjectMeta,
   type Secret,
   type ObjectApi,
-} from '../kubernetes/index.ts';
-import type { Policy } from './policy.ts';
-import type { Action, NewLeaf } from './step.ts';
-import type { Trust } from './trust.ts';
+} from '../../kubernetes/index.ts';
+import type { Policy } from '../policy.ts';
+import type { Action, NewLeaf } from '../step.ts';
+import type { Trust } from '../trust.ts';
 
 export interface ActionContext {
   readonly api: ObjectApi;

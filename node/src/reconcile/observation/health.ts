@@ -8,7 +8,7 @@ import {
   runsEtcd,
   type ClusterView,
 } from '../../kubernetes/index.ts';
-import { isUnused } from './claims.ts';
+import { isUnused } from '../volumes/claims.ts';
 import type { Observed, Slot } from './observe.ts';
 
 export interface Obstacle {
