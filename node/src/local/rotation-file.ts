@@ -9,7 +9,7 @@ import { PRIVATE_MODE, readIfThere, writeChanged } from './files.ts';
 import type { Paths } from './paths.ts';
 
 const caRotation = z.object({
-  /** The planner's Secrets and ConfigMaps, by name. */
+  /** The planner's state. See rotation/file.ts. */
   objects: z.record(z.string(), z.string()),
   stage: z.string(),
   /** What ca.crt and ca.key must contain. */

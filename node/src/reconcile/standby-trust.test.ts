@@ -7,7 +7,7 @@ import { writeClientState } from '../server-flags/client-state.ts';
 import { CertificateTask } from './certificate-task.ts';
 import { readableCertificates } from '../rotation/certificates.ts';
 import { ClientJob } from './clients/job.ts';
-import { textsOf } from '../rotation/secrets/observe.ts';
+import { textsOf } from '../rotation/entries.ts';
 import { testClient, testKit } from '../cluster-config/testing/kit.ts';
 import { randomFrom } from './testing/random.ts';
 import { runTask } from './testing/run-task.ts';

@@ -1,10 +1,8 @@
 // Plans the renewal of certificates, the rotation of their CA and the change of the TLS mode, one
-// write at a time. The reconciler and a local cluster both carry out these plans.
-export { act, base64 } from './secrets/act.ts';
-export { writeAuthority } from './authority-state.ts';
+// write at a time. The reconciler stores the state in secrets/, and a local cluster in file.ts.
 export { hasCa, readableCertificates } from './certificates.ts';
+export { observeFile, withWrite } from './file.ts';
 export { firstDeploymentProblem } from './issuers/first-deployment.ts';
 export { textOf } from './messages.ts';
-export { authoritySecret, caCopySecret } from './names.ts';
-export { LINKS_KEY, observe } from './secrets/observe.ts';
 export { plan } from './plan.ts';
+export { writeOf } from './writes.ts';

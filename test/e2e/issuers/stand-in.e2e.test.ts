@@ -4,9 +4,8 @@ import assert from 'node:assert/strict';
 import { CERTIFICATES, SECRETS, type Secret } from '../../../node/src/kubernetes/index.ts';
 import { createAuthority } from '../../../node/src/pki/index.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { base64 } from '../../../node/src/rotation/secrets/act.ts';
+import { base64, storedLeaf } from '../../../node/src/rotation/entries.ts';
 import { leafCertificate, readableCertificates } from '../../../node/src/rotation/certificates.ts';
-import { storedLeaf } from '../../../node/src/rotation/secrets/observe.ts';
 import {
   CertManager,
   type CertificateSpec,

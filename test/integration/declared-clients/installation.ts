@@ -22,7 +22,7 @@ import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
 import { parseReport } from '../../../node/src/rotation/gates.ts';
-import { textsOf } from '../../../node/src/rotation/secrets/observe.ts';
+import { textsOf } from '../../../node/src/rotation/entries.ts';
 import { ROLES } from '../../../node/src/rotation/names.ts';
 import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
 import { runTask } from '../../../node/src/reconcile/testing/run-task.ts';

@@ -18,10 +18,9 @@ import {
   type KitClient,
 } from '../../../node/src/kubernetes/index.ts';
 import { parseClientState } from '../../../node/src/server-flags/client-state.ts';
-import { base64 } from '../../../node/src/rotation/secrets/act.ts';
+import { base64, textsOf } from '../../../node/src/rotation/entries.ts';
 import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
 import { ClientTask } from '../../../node/src/reconcile/clients/task.ts';
-import { textsOf } from '../../../node/src/rotation/secrets/observe.ts';
 import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
 import { runTask } from '../../../node/src/reconcile/testing/run-task.ts';
 import { problemText } from '../../../node/src/reconcile/clients/accounts.ts';

@@ -15,7 +15,7 @@ import { placeholderRecord, recordData } from '../../../node/src/kubernetes/clus
 import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
 import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
 import { ClientTask } from '../../../node/src/reconcile/clients/task.ts';
-import { textsOf } from '../../../node/src/rotation/secrets/observe.ts';
+import { textsOf } from '../../../node/src/rotation/entries.ts';
 import { START_MS, testClient, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
 import { runTask } from '../../../node/src/reconcile/testing/run-task.ts';
 import { SimulatedCluster } from '../../../node/src/reconcile/testing/simulated-cluster.ts';

@@ -8,7 +8,8 @@ import { requestReissue } from '../../rotation/secrets/act.ts';
 import { commonNameOf, leafFingerprint } from '../../rotation/certificates.ts';
 import { anchorsOf, chainsTo } from '../../rotation/checks.ts';
 import { issuedAtMs, newestIssued, nextCas } from '../../rotation/issuers/cert-manager.ts';
-import { observe, storedLeaf } from '../../rotation/secrets/observe.ts';
+import { observe } from '../../rotation/secrets/observe.ts';
+import { storedLeaf } from '../../rotation/entries.ts';
 import {
   CERTIFICATES,
   SECRETS,

@@ -2,8 +2,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
-import { base64, annotated } from '../../rotation/secrets/act.ts';
-import { WRITTEN_AT, observe, textsOf, writtenAt } from '../../rotation/secrets/observe.ts';
+import { WRITTEN_AT, base64, textsOf, writtenAt } from '../../rotation/entries.ts';
+import { annotated } from '../../rotation/secrets/act.ts';
+import { observe } from '../../rotation/secrets/observe.ts';
 import {
   RBAC_ROLES,
   SECRETS,

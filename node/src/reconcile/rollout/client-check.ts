@@ -6,7 +6,8 @@ import { Client, op, type ClientOptions } from '../../client/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
 import { loginIn, loginSecret } from '../clients/passwords.ts';
 import { usesPasswords } from '../clients/secret-contents.ts';
-import { observe, textsOf } from '../../rotation/secrets/observe.ts';
+import { observe } from '../../rotation/secrets/observe.ts';
+import { textsOf } from '../../rotation/entries.ts';
 import {
   CLIENT_PORT,
   SECRETS,

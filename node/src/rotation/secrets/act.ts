@@ -1,28 +1,18 @@
 // Executes one planned action by writing one object, or the policy and its copy. An object that
 // changed after it was read is not overwritten; the reconciler plans again instead.
 import type { KitFile } from '../../cluster-config/index.ts';
+import { writeAuthority } from '../authority-state.ts';
+import type { StoredLeaf } from '../certificates.ts';
 import {
-  bundleOf,
-  createAuthority,
-  issueLeaf,
-  issueLink,
-  readAuthority,
-  type Pair,
-} from '../../pki/index.ts';
-import { assert, present } from '../../base/index.ts';
-import { CA_ORGANIZATION, writeAuthority, type AuthorityState } from '../authority-state.ts';
-import { withLinks } from '../certificates.ts';
-import { authoritySecret, caCopySecret, secretNames, wantedLeaves, type Role } from '../names.ts';
-import { podName, recordConfigMap } from '../../kubernetes/object-names.ts';
-import {
-  GENERATION,
-  LINKS_KEY,
-  REINSTATE,
-  SERIAL,
   WRITTEN_AT,
+  base64,
+  caCopyTexts,
+  leafEntries,
   policyData,
-  type Snapshot,
-} from './observe.ts';
+  type Texts,
+} from '../entries.ts';
+import { authoritySecret, caCopySecret, secretNames, type Role } from '../names.ts';
+import { podName, recordConfigMap } from '../../kubernetes/object-names.ts';
 import {
   CONFIG_MAPS,
   SECRETS,
@@ -35,8 +25,10 @@ import {
   type ObjectApi,
 } from '../../kubernetes/index.ts';
 import type { Policy } from '../policy.ts';
-import type { Action, NewLeaf } from '../step.ts';
+import type { Action } from '../step.ts';
 import type { Trust } from '../trust.ts';
+import { writeOf } from '../writes.ts';
+import { REINSTATE, type Snapshot } from './observe.ts';
 
 export interface ActionContext {
   readonly api: ObjectApi;
@@ -47,54 +39,23 @@ export interface ActionContext {
   readonly withPolicy?: Texts;
 }
 
-type Texts = Readonly<Record<string, string>>;
-
 /** @throws KubernetesError (Conflict, AlreadyExists) if another run wrote first */
 export async function act(context: ActionContext, action: Action): Promise<void> {
-  const { authority, caCopy, policy, trust } = context.snapshot.observed;
-  if ('trust' in action)
-    return savePolicy(context, present(policy, 'trust is stored with the policy'), action.trust);
-  switch (action.kind) {
-    case 'create-authority': {
-      const current = await newAuthority(context, 1);
-      return saveAuthority(context, { number: 1, generation: action.generation, current });
-    }
-    case 'create-next-authority': {
-      const { current, number, generation, isAutomatic } = action;
-      const next = { pair: await newAuthority(context, number + 1), generation };
-      const before = authority?.generation ?? generation;
-      return saveAuthority(context, { number, generation: before, current, next, isAutomatic });
-    }
-    case 'switch-authority': {
-      const { number, next, isAutomatic } = present(authority, 'the plan requires the CA Secret');
-      const { pair, generation } = present(next, 'the next CA exists');
-      return saveAuthority(context, { number: number + 1, generation, current: pair, isAutomatic });
-    }
-    case 'copy-ca':
-      return saveCaCopy(context, action.pair, caCopy.links);
-    case 'link-ca': {
-      const link = await issueLink(await readAuthority(action.signer), action.ca, context.now);
-      return saveCaCopy(context, action.signer, link + bundleOf(action.earlier));
-    }
-    case 'request-reissue':
-      return requestReissue(context.api, context.snapshot.secrets.get(action.secret));
-    case 'write-leaf': {
-      // A rollback lowers tls.caGeneration. Keep the highest value, so that raising the setting to
-      // that value again does not rotate twice.
-      const generation = Math.max(
-        context.kit.tls.certificateGeneration,
-        context.snapshot.observed.leaves[action.role]?.generation ?? 1,
-      );
-      const pair = await pairOf(context, action.role, action.leaf);
-      return saveLeaf(context, { ...action, pair }, { [GENERATION]: `${generation}` });
-    }
-    case 'write-bundle':
-      return saveLeaf(context, action);
-    case 'set-policy':
-      if (action.from === undefined) await holdForRestore(context);
-      return savePolicy(context, action.policy, trust);
-    default:
-      assert(false, `${action.kind} is not an executable action`);
+  const { api, kit, snapshot, now } = context;
+  if (action.kind === 'request-reissue')
+    return requestReissue(api, snapshot.secrets.get(action.secret));
+  if (action.kind === 'set-policy' && action.from === undefined) await holdForRestore(context);
+
+  const write = await writeOf({ kit, observed: snapshot.observed, now }, action);
+  switch (write.kind) {
+    case 'authority':
+      return saveSecret(context, authoritySecret(kit), writeAuthority(write.authority));
+    case 'ca-copy':
+      return saveSecret(context, caCopySecret(kit), caCopyTexts(write.caCopy));
+    case 'leaf':
+      return saveLeaf(context, write.role, write.leaf);
+    case 'policy':
+      return savePolicy(context, write.policy, write.trust);
   }
 }
 
@@ -103,24 +64,6 @@ export async function requestReissue(api: ObjectApi, secret: Secret | undefined)
   if (secret === undefined) return;
   const { namespace = '', name = '', uid } = secret.metadata;
   await api.delete(SECRETS, { namespace, name }, uid === undefined ? {} : { uid });
-}
-
-async function pairOf({ kit, now }: ActionContext, role: Role, leaf: NewLeaf): Promise<Pair> {
-  if ('pair' in leaf) return leaf.pair;
-  return issueLeaf(await readAuthority(leaf.signer), wantedLeaves(kit)[role], now);
-}
-
-function newAuthority({ kit, now }: ActionContext, number: number): Promise<Pair> {
-  const lifetimeDays = kit.tls.caLifetimeDays;
-  return createAuthority(`CN=${kit.name} CA ${number}, ${CA_ORGANIZATION}`, { lifetimeDays, now });
-}
-
-const saveAuthority = (context: ActionContext, state: AuthorityState): Promise<void> =>
-  saveSecret(context, authoritySecret(context.kit), writeAuthority(state));
-
-function saveCaCopy(context: ActionContext, ca: Pair, links: string): Promise<void> {
-  const texts = { 'tls.crt': ca.certificate, 'tls.key': ca.key, [LINKS_KEY]: links };
-  return saveSecret(context, caCopySecret(context.kit), texts);
 }
 
 async function saveSecret(context: ActionContext, name: string, texts: Texts): Promise<void> {
@@ -133,19 +76,9 @@ async function saveSecret(context: ActionContext, name: string, texts: Texts): P
   await api.create(SECRETS, { metadata, type: 'Opaque', data });
 }
 
-async function saveLeaf(
-  context: ActionContext,
-  { role, pair, links, bundle }: Omit<Extract<Action, { kind: 'write-bundle' }>, 'kind'>,
-  marks: Texts = {},
-): Promise<void> {
-  const { api, kit, snapshot, now } = context;
-  const texts = {
-    'tls.crt': withLinks(pair.certificate, links),
-    'tls.key': pair.key,
-    'ca.crt': bundle,
-  };
-  const { serial } = snapshot.observed.trust;
-  const annotations = { ...marks, [SERIAL]: `${serial}`, [WRITTEN_AT]: now.toISOString() };
+async function saveLeaf(context: ActionContext, role: Role, leaf: StoredLeaf): Promise<void> {
+  const { api, kit, snapshot } = context;
+  const { texts, annotations } = leafEntries(leaf);
   const before = snapshot.secrets.get(secretNames(kit)[role]);
   if (before === undefined) {
     const metadata = metadataOf(kit, secretNames(kit)[role], annotations);
@@ -216,10 +149,3 @@ export const annotated = ({ metadata }: KubernetesObject, kit: KitFile, added: T
 
 export const metadataOf = (kit: KitFile, name: string, annotations: Texts): ObjectMeta =>
   runTimeMetadata(kit, { name, namespace: kit.namespace, annotations });
-
-export function base64(texts: Readonly<Record<string, string>>): Record<string, string> {
-  const entries = Object.entries(texts);
-  return Object.fromEntries(
-    entries.map(([key, value]) => [key, Buffer.from(value).toString('base64')]),
-  );
-}

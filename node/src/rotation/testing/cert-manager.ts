@@ -12,11 +12,10 @@ import {
 import { clientUser } from '../../server-flags/client-state.ts';
 import { createAuthority, readAuthority, renewAuthority, type Pair } from '../../pki/index.ts';
 import { pathOf } from '../../platform/x509/path.ts';
-import { base64 } from '../secrets/act.ts';
+import { base64, storedLeaf } from '../entries.ts';
 import { commonNameOf, leafCertificate, readableCertificates } from '../certificates.ts';
 import { keyMatches } from '../checks.ts';
 import { ROLES, authoritySecret, probeSecret, sourceNames, wantedLeaves } from '../names.ts';
-import { storedLeaf } from '../secrets/observe.ts';
 import { signWithChain } from './company-pki.ts';
 import type { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 

@@ -2,9 +2,8 @@
 import type { KitFile, KitTls } from '../../cluster-config/index.ts';
 import { SECRETS } from '../../kubernetes/index.ts';
 import { createAuthority, type Pair } from '../../pki/index.ts';
-import { base64 } from '../secrets/act.ts';
+import { base64, storedLeaf } from '../entries.ts';
 import { ROLES, wantedLeaves } from '../names.ts';
-import { storedLeaf } from '../secrets/observe.ts';
 import { createIntermediate, signWithChain } from './company-pki.ts';
 import type { MemoryApi } from '../../kubernetes/testing/memory-api.ts';
 import type { Side } from './trust.ts';

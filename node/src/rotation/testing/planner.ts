@@ -1,9 +1,10 @@
 // Runs the planner without members, and with every gate open.
 import type { KitFile } from '../../cluster-config/index.ts';
 import { CONFIG_MAPS, SECRETS } from '../../kubernetes/index.ts';
-import { act, base64 } from '../secrets/act.ts';
+import { act } from '../secrets/act.ts';
+import { base64, textsOf } from '../entries.ts';
 import { reviewCertificates } from '../issuers/review.ts';
-import { observe, textsOf, type Snapshot } from '../secrets/observe.ts';
+import { observe, type Snapshot } from '../secrets/observe.ts';
 import { plan } from '../plan.ts';
 import type { Action, Step } from '../step.ts';
 import { CertManager } from './cert-manager.ts';
