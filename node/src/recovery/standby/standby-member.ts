@@ -14,11 +14,9 @@ import { followedBy } from './choose-base.ts';
 import { Copy, setAside } from './copy.ts';
 import { Follower } from './follower.ts';
 import { adoptOwnData, installCopy, positionOfOwnData } from './install.ts';
+import { nextStep, requestOf, type Phase, type Propose } from './next-step.ts';
 import { OwnDestination } from './own-destination.ts';
 import {
-  comparePositions,
-  furthestOf,
-  isForcedDue,
   promoted,
   withCandidate,
   withRequestUsed,
@@ -41,9 +39,8 @@ export class StandbyMember {
   private follower: Follower | undefined;
   /** The copy of a cluster that promotes itself. */
   private ownData: Copy | undefined;
-  private isPrepared = false;
+  private phase: Phase = { kind: 'starting' };
   private following: Promise<void> | undefined;
-  private isEnding = false;
   private wakeFollower = Promise.withResolvers<void>();
   private wakeControl = Promise.withResolvers<void>();
   private request: Request | undefined;
@@ -51,9 +48,6 @@ export class StandbyMember {
   private promotedAt: string | undefined;
   /** What this member has last recorded as the cluster's source. */
   private recordedSource: string | undefined;
-  /** While this is set, the state may list it, so the copy must not change. */
-  private offered: CopyPosition | undefined;
-  private offeredAtMs = 0;
   /** Another member's position, which this one has tried to reach. */
   private chased: CopyPosition | undefined;
   private problem = '';
@@ -92,7 +86,8 @@ export class StandbyMember {
     while (!stopped.aborted) {
       this.wakeControl = Promise.withResolvers();
       try {
-        if (await this.control()) break;
+        const [state, settings] = await Promise.all([this.site.read(), this.site.settings()]);
+        if (await this.control(state, settings)) break;
       } catch (error) {
         if (messageOf(error) !== this.problem)
           logger.warn('a step of the standby failed; retrying', { error: messageOf(error) });
@@ -100,7 +95,7 @@ export class StandbyMember {
       }
       await waitAtMost(
         world.clock,
-        this.offered ? AGREEMENT_POLL_MS : this.pollMs,
+        this.phase.kind === 'offering' ? AGREEMENT_POLL_MS : this.pollMs,
         this.wakeControl.promise,
       );
     }
@@ -113,16 +108,36 @@ export class StandbyMember {
   }
 
   /** Returns whether the member is done. */
-  private async control(): Promise<boolean> {
+  private async control(state: StandbyState, settings: StandbySettings): Promise<boolean> {
+    if (state.role === 'standby' && this.phase.kind !== 'starting')
+      await this.applySettings(state, settings);
+    const { site, phase, request, chased } = this;
+    const qualifies = this.qualifies();
+    const step = nextStep({ name: site.name, phase, state, request, qualifies, chased });
+    switch (step.kind) {
+      case 'install':
+        await this.install(state);
+        return true;
+      case 'prepare':
+        await this.prepare(state);
+        return this.control(state, settings);
+      case 'withdraw':
+        await this.withdraw(step.chase);
+        return false;
+      case 'propose':
+        await this.propose(step, settings);
+        return false;
+      case 'wait':
+        return false;
+    }
+  }
+
+  /** Passes the request on to the follower, and records a request that promotes nothing. */
+  private async applySettings(state: StandbyState, settings: StandbySettings): Promise<void> {
     const { site } = this;
-    const [state, settings] = await Promise.all([site.read(), site.settings()]);
-    if (state.role === 'primary') return this.install(state);
-    if (!this.isPrepared) await this.prepare(state);
     const before = this.request;
-    const isForced = state.isPromotingItself === true || isForcedDue(state, settings);
-    const { promote } = settings;
-    const wanted = promote === 'planned' || promote === 'detached' ? promote : undefined;
-    this.request = isForced ? 'forced' : wanted;
+    this.request = requestOf(state, settings);
+    const isForced = this.request === 'forced';
     this.discardSuccessor = settings.discardSuccessor;
     this.promotedAt = state.promotion?.position.contentId;
     this.problem = this.noteOn(settings);
@@ -145,9 +160,6 @@ export class StandbyMember {
       if (written && isForced)
         site.announce('PromotionRefused', `the standby is not promoted: ${problem}`);
     }
-    if (this.offered !== undefined || site.name in state.candidates)
-      await this.agree(state, settings);
-    return false;
   }
 
   /** A member that lags must not undo what another has recorded, so each records only changes. */
@@ -185,22 +197,23 @@ export class StandbyMember {
       const position = site.name in state.candidates ? await this.follower.position() : undefined;
       const listed = state.candidates[site.name];
       this.offer(listed?.contentId === position?.contentId ? listed : undefined);
-    }
-    this.isPrepared = true;
+    } else this.phase = { kind: 'following' };
   }
 
   private offer(position: CopyPosition | undefined): void {
-    this.offered = position;
-    this.offeredAtMs = this.site.world.clock.monotonicMs();
+    // The follower's last step may finish after the copy was released.
+    if (this.phase.kind === 'ending') return;
+    const sinceMs = this.site.world.clock.monotonicMs();
+    this.phase = position ? { kind: 'offering', position, sinceMs } : { kind: 'following' };
     this.wakeControl.resolve();
   }
 
   private async follow(follower: Follower): Promise<void> {
     const { clock } = this.site.world;
-    while (!this.isEnding) {
+    while (this.phase.kind !== 'ending') {
       this.wakeFollower = Promise.withResolvers();
       const startedMs = clock.monotonicMs();
-      if (this.offered === undefined) await this.step(follower);
+      if (this.phase.kind === 'following') await this.step(follower);
       const pollMs = this.request === undefined ? follower.pace.pollMs : this.pollMs;
       const leftMs = pollMs - (clock.monotonicMs() - startedMs);
       await waitAtMost(clock, Math.max(leftMs, 1), this.wakeFollower.promise);
@@ -222,29 +235,30 @@ export class StandbyMember {
     return this.ownData === undefined ? this.verdict.qualifies : this.request === 'forced';
   }
 
-  private async agree(state: StandbyState, settings: StandbySettings): Promise<void> {
-    const { site, offered, request } = this;
+  /** @returns undefined if the cluster has been promoted meanwhile */
+  private list(position: CopyPosition | undefined): Promise<StandbyState | undefined> {
+    return this.site.update((newest) =>
+      newest.role === 'standby' ? withCandidate(newest, this.site.name, position) : undefined,
+    );
+  }
+
+  private async withdraw(chase: CopyPosition | undefined): Promise<void> {
+    // The follower may make an offer during the write, and that one stays.
+    const wasOffering = this.phase.kind === 'offering';
+    // Without that write, a promotion may have been decided on this copy.
+    if ((await this.list(undefined)) === undefined || !wasOffering) return;
+    this.chased = chase;
+    this.phase = { kind: 'following' };
+    this.wakeFollower.resolve();
+  }
+
+  private async propose(step: Propose, settings: StandbySettings): Promise<void> {
+    const { site } = this;
     const { name, cluster, world } = site;
-    const list = (position: CopyPosition | undefined) =>
-      site.update((newest) =>
-        newest.role === 'standby' ? withCandidate(newest, name, position) : undefined,
-      );
-    const furthest = furthestOf(state);
-    const isBehind =
-      offered !== undefined &&
-      furthest?.timeline === offered.timeline &&
-      furthest.contentId !== this.chased?.contentId &&
-      comparePositions(furthest, offered) > 0;
-    if (offered === undefined || request === undefined || !this.qualifies() || isBehind) {
-      // Without that write, a promotion may have been decided on this copy.
-      if ((await list(undefined)) === undefined || offered === undefined) return;
-      this.chased = isBehind ? furthest : undefined;
-      this.offered = undefined;
-      return this.wakeFollower.resolve();
-    }
-    if (state.candidates[name]?.contentId !== offered.contentId) await list(offered);
+    const { request, offer } = step;
+    if (!step.isListed) await this.list(offer.position);
     const id = hexFromBytes(world.random.bytes(8));
-    const waitedMs = world.clock.monotonicMs() - this.offeredAtMs;
+    const waitedMs = world.clock.monotonicMs() - offer.sinceMs;
     const installation = site.installationId();
     const { discarded } = this.verdict;
     const proposal = { id, kind: request, cluster, installation, discarded, name, waitedMs };
@@ -254,17 +268,16 @@ export class StandbyMember {
     this.wakeControl.resolve();
   }
 
-  private async install({ promotion }: StandbyState): Promise<true> {
+  private async install({ promotion }: StandbyState): Promise<void> {
     const { site } = this;
     const copy = (await this.releaseCopy()) ?? (await Copy.openCurrent(site));
     if (copy !== undefined)
       await installCopy(site, copy, promotion, (one) => site.beforeInstall(one));
-    return true;
   }
 
   private async releaseCopy(): Promise<Copy | undefined> {
     const { follower, ownData } = this;
-    this.isEnding = true;
+    this.phase = { kind: 'ending' };
     this.wakeFollower.resolve();
     follower?.watched.interrupt();
     await this.following;
