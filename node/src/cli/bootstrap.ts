@@ -15,7 +15,7 @@ import {
   type BackupHold,
 } from '../kubernetes/index.ts';
 import { selectedKit } from './backup/cluster.ts';
-import { SECONDARY } from './backup/flags.ts';
+import { SECONDARY } from '../terminal/job-flags.ts';
 import { runRestore } from '../recovery/bootstrap-from/run-restore.ts';
 import { bootstrapSource } from '../recovery/bootstrap-from/source.ts';
 import { newCaAdvice } from '../recovery/in-place/new-ca.ts';

@@ -6,22 +6,20 @@ import { REVISION_BUMP } from '../base/index.ts';
 import { restore, withPointOf, type Outcome, type RestorePoint } from '../recovery/index.ts';
 import { archiveSource, sourceOwnerOf, timelineOf } from './backup/archive-flags.ts';
 import { selectedKit } from './backup/cluster.ts';
+import { CLUSTER_FLAGS, COMPRESSION, ENCRYPTION_FLAGS, choiceOf } from './backup/flags.ts';
 import {
-  CLUSTER_FLAGS,
-  COMPRESSION,
-  ENCRYPTION_FLAGS,
-  SECONDARY,
-  choiceOf,
-} from './backup/flags.ts';
-import { rejectFlags } from '../terminal/arguments.ts';
-import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
-import {
+  PLAN,
+  RESTORE_FROM,
+  RESTORE_NAME,
   RESTORE_REVISION,
   RESTORE_TIME,
   RESTORE_UNVERIFIED,
   SAFEGUARD_FLAGS,
+  SECONDARY,
   UNDO,
 } from '../terminal/job-flags.ts';
+import { rejectFlags } from '../terminal/arguments.ts';
+import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { restoreDefaults } from './kubeadm/defaults.ts';
 import { withSource } from './restore/source.ts';
 import { POLICY_FLAGS, checkUndo, modeOf, targetOf } from './restore/target.ts';
@@ -34,11 +32,7 @@ import { SELECTION_FLAGS, SOURCE_CLUSTER, TIMELINE } from '../terminal/point-fla
 const DEFAULT_NAME = 'binnacle';
 
 export const RESTORE_FLAGS: readonly FlagSpec[] = [
-  textFlag(
-    'from',
-    '',
-    'A backup destination (a directory, or an s3://, azure:// or gs:// URL), a snapshot file, or the data directory of a stopped member. Defaults to the destination of the local cluster in the current directory.',
-  ),
+  RESTORE_FROM,
   textFlag(
     'destination',
     '',
@@ -49,7 +43,7 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
     'latest',
     'Restore the latest archived point or, without an archive, the newest intact backup. This is the default.',
   ),
-  textFlag('name', '', 'Restore the backup with this name, without replaying the archive.'),
+  RESTORE_NAME,
   RESTORE_TIME,
   RESTORE_REVISION,
   UNDO,
@@ -67,7 +61,7 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
   ),
   boolFlag('in-place', 'Restore over the running cluster.'),
   YES,
-  boolFlag('plan', 'Print the plan without changing anything.'),
+  PLAN,
   boolFlag('if-empty', 'On Kubernetes, restore in place only if the cluster has no data.'),
   ...SAFEGUARD_FLAGS,
   textFlag('peer-cacert', '', 'Path to the CA bundle for the peer ports. Defaults to --cacert.'),

@@ -2,8 +2,14 @@
 // `binnacle backup`.
 import { backupSelector } from '../terminal/arguments.ts';
 import { UsageError } from '../terminal/errors.ts';
-import { boolFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
-import { PERIOD_FLAGS, RANGES, VERIFY_ALL } from '../terminal/job-flags.ts';
+import { type FlagSpec, type Flags } from '../terminal/flags.ts';
+import {
+  PERIOD_FLAGS,
+  RANGES,
+  SECONDARY as JOB_SECONDARY,
+  VERIFY_ALL,
+  describedAs,
+} from '../terminal/job-flags.ts';
 import { SELECTION_FLAGS, TIMELINE } from '../terminal/point-flags.ts';
 import { WRITE_OUT } from '../terminal/output.ts';
 import type { Command } from '../terminal/program.ts';
@@ -15,8 +21,9 @@ interface BackupCommand extends Omit<Command, 'run'> {
   readonly taskOf: (args: readonly string[], flags: Flags) => Task;
 }
 
-export const SECONDARY = boolFlag(
-  'secondary',
+/** The plugin selects the CronJob itself. */
+export const SECONDARY = describedAs(
+  JOB_SECONDARY,
   'Use backup.secondary instead of backup.destination.',
 );
 

@@ -1,16 +1,20 @@
 // The flags of `kubectl binnacle restore` and `rotate`.
 import { backupSelector } from '../terminal/arguments.ts';
 import { UsageError } from '../terminal/errors.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
+import { boolFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import {
   EXPIRED_LEASES,
   FORCE_RESTORE,
   ON_CONFLICT,
+  PLAN,
+  RESTORE_FROM,
+  RESTORE_NAME,
   RESTORE_REVISION,
   RESTORE_TIME,
   RESTORE_UNVERIFIED,
   SAFEGUARD_FLAGS,
   UNDO,
+  describedAs,
 } from '../terminal/job-flags.ts';
 import { SELECTION_FLAGS, SOURCE_CLUSTER, TIMELINE } from '../terminal/point-flags.ts';
 import { SECONDARY, givenFlags } from './backup-commands.ts';
@@ -18,7 +22,8 @@ import { rejectUrlCredentials } from './job-secret.ts';
 
 /** Flags of commands that make changes. */
 export const CONFIRM_FLAGS: readonly FlagSpec[] = [
-  boolFlag('plan', 'Print the plan and exit without making changes.'),
+  PLAN,
+  // The plugin has found the cluster, so its --yes takes no name.
   { ...boolFlag('yes', 'Skip the confirmation prompt.'), short: 'y' },
 ];
 
@@ -29,7 +34,10 @@ const RESTORE_OPTIONS: readonly FlagSpec[] = [
   ...SAFEGUARD_FLAGS,
   RESTORE_UNVERIFIED,
   SECONDARY,
-  textFlag('from', '', 'Restore from this directory or bucket URL instead of backup.destination.'),
+  describedAs(
+    RESTORE_FROM,
+    'Restore from this directory or bucket URL instead of backup.destination.',
+  ),
   SOURCE_CLUSTER,
   ...SELECTION_FLAGS,
   ON_CONFLICT,
@@ -41,9 +49,13 @@ export const LEAF_ONLY = boolFlag('leaf-only', 'Rotate the leaf certificates and
 
 export const RESTORE_FLAGS: readonly FlagSpec[] = [
   ...CONFIRM_FLAGS,
-  textFlag('backup', '', 'Name of the backup to restore. Defaults to the newest verified backup.'),
+  {
+    ...RESTORE_NAME,
+    name: 'backup',
+    usage: 'Name of the backup to restore. Defaults to the newest verified backup.',
+  },
   // The restore job's messages advise this spelling.
-  textFlag('name', '', 'The same as --backup.'),
+  describedAs(RESTORE_NAME, 'The same as --backup.'),
   RESTORE_TIME,
   RESTORE_REVISION,
   UNDO,

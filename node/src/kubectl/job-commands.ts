@@ -7,7 +7,8 @@ import { importFile } from './open-commands.ts';
 import { exactly } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
-import { FORCE_BACKUP } from '../terminal/job-flags.ts';
+import { FORCE_BACKUP, describedAs } from '../terminal/job-flags.ts';
+import { CACERT, CERT, KEY, USER } from '../terminal/login.ts';
 import { LEAF_ONLY, RESTORE_FLAGS, restoreArguments } from './change-flags.ts';
 import { BACKUP_COMMANDS, SECONDARY, givenFlags } from './backup-commands.ts';
 import { makeBackupOf, restoreOf, runTask, type Target } from './cluster-operations.ts';
@@ -20,13 +21,12 @@ import type { Task } from './task.ts';
 const RUN_FLAGS = [FORCE_BACKUP, SECONDARY];
 const SOURCE_NAME = textFlag('source-name', 'imported', 'Name of the source in `backup list`.');
 const SOURCE_FLAGS: readonly FlagSpec[] = [
-  textFlag('cacert', '', "Path in the backup pod to the source's CA certificate."),
-  textFlag('cert', '', 'Path in the backup pod to the client certificate.'),
-  textFlag('key', '', 'Path in the backup pod to the client TLS key file.'),
+  describedAs(CACERT, "Path in the backup pod to the source's CA certificate."),
+  describedAs(CERT, 'Path in the backup pod to the client certificate.'),
+  describedAs(KEY, 'Path in the backup pod to the client TLS key file.'),
 ];
-const USER = textFlag(
-  'user',
-  '',
+const SOURCE_USER = describedAs(
+  USER,
   'NAME:PASSWORD for the source. Passed to the Job in a temporary Secret, which requires permission to create and delete Secrets.',
 );
 
@@ -102,11 +102,11 @@ function importCommand(find: () => Promise<Target>, fromEndpoints: Command['run'
       'kubectl binnacle backup import http://old-etcd:2379 -n db',
       'kubectl binnacle backup import snapshot.db -n db',
     ],
-    flags: [SOURCE_NAME, ...SOURCE_FLAGS, USER, SECONDARY, KEY_FILE],
+    flags: [SOURCE_NAME, ...SOURCE_FLAGS, SOURCE_USER, SECONDARY, KEY_FILE],
     async run(args, flags) {
       const [path = ''] = args;
       const isFile = existsSync(path);
-      const others = isFile ? [SOURCE_NAME, ...SOURCE_FLAGS, USER] : [KEY_FILE];
+      const others = isFile ? [SOURCE_NAME, ...SOURCE_FLAGS, SOURCE_USER] : [KEY_FILE];
       const names = others.map(({ name }) => name);
       rejectFlags(flags, names, isFile ? 'with a file' : 'with endpoints');
       await (isFile ? importFile(await find(), path, flags) : fromEndpoints(args, flags));
@@ -120,9 +120,9 @@ function importTask(args: readonly string[], flags: Flags): Task {
     throw new UsageError('<endpoints> is empty; specify client URLs, such as http://old-etcd:2379');
   for (const url of endpoints.split(','))
     rejectUrlCredentials(url.trim(), '<endpoints>', 'pass them with --user');
-  const user = flags.text(USER.name);
+  const user = flags.text(SOURCE_USER.name);
   const hasPassword = user.includes(':');
-  const forwarded = [...SOURCE_FLAGS, ...(hasPassword ? [] : [USER]), SECONDARY];
+  const forwarded = [...SOURCE_FLAGS, ...(hasPassword ? [] : [SOURCE_USER]), SECONDARY];
   const source = [`--endpoints=${endpoints}`, `--cluster-name=${flags.text(SOURCE_NAME.name)}`];
   return {
     title: 'import',

@@ -1,6 +1,28 @@
 // The flags of `binnacle restore` and `binnacle backup` that the kubectl plugin passes on to its Jobs.
 import { boolFlag, intFlag, textFlag, type FlagSpec } from './flags.ts';
 
+/** The same flag, for a command in which it needs another description. */
+export const describedAs = (spec: FlagSpec, usage: string): FlagSpec => ({ ...spec, usage });
+
+export const PLAN = boolFlag('plan', 'Print the plan without changing anything.');
+
+export const SECONDARY = boolFlag(
+  'secondary',
+  'Use backup.secondary instead of backup.destination. Only in a Job from CronJob NAME-secondary.',
+);
+
+export const RESTORE_FROM = textFlag(
+  'from',
+  '',
+  'A backup destination (a directory, or an s3://, azure:// or gs:// URL), a snapshot file, or the data directory of a stopped member. Defaults to the destination of the local cluster in the current directory.',
+);
+
+export const RESTORE_NAME = textFlag(
+  'name',
+  '',
+  'Restore the backup with this name, without replaying the archive.',
+);
+
 export const RESTORE_TIME = textFlag(
   'time',
   '',

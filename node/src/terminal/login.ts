@@ -1,16 +1,26 @@
-// Credentials for clusters with authentication enabled, when no certificate identifies the user.
+// The credentials on a command line: a certificate, or a login if none identifies the user.
 import type { Login } from '../client/index.ts';
 import { UsageError } from './errors.ts';
 import { textFlag, type FlagSpec, type Flags } from './flags.ts';
 import { promptPassword } from './password.ts';
 import { splitOnce } from '../base/text.ts';
 
+export const CACERT = textFlag(
+  'cacert',
+  '',
+  'Path to the CA bundle used to verify server certificates.',
+);
+export const CERT = textFlag('cert', '', 'Path to the client TLS certificate file.');
+export const KEY = textFlag('key', '', 'Path to the private key for --cert.');
+
+export const USER = textFlag(
+  'user',
+  '',
+  'User name for authentication, as NAME or NAME:PASSWORD. Prompts for the password if none is supplied.',
+);
+
 export const LOGIN_FLAGS: readonly FlagSpec[] = [
-  textFlag(
-    'user',
-    '',
-    'User name for authentication, as NAME or NAME:PASSWORD. Prompts for the password if none is supplied.',
-  ),
+  USER,
   textFlag(
     'password',
     '',

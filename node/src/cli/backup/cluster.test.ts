@@ -2,7 +2,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import type { KitFile } from '../../cluster-config/index.ts';
 import { parseLine } from '../../terminal/flags.ts';
 import { isStartedByHand, selectedKit } from './cluster.ts';
-import { SECONDARY } from './flags.ts';
+import { SECONDARY } from '../../terminal/job-flags.ts';
 
 const flagsOf = (...argv: string[]) => parseLine(argv, [SECONDARY]).flags;
 const kit = {} as KitFile; // no field is read

@@ -10,7 +10,7 @@ import { UsageError } from '../../terminal/errors.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { loginOf } from '../../terminal/login.ts';
 import { nodeCluster } from '../kubeadm/defaults.ts';
-import { SECONDARY } from './flags.ts';
+import { SECONDARY } from '../../terminal/job-flags.ts';
 
 /**
  * Like `kitFile`, but with --secondary, `backup` has the secondary's destination, key and

@@ -11,7 +11,7 @@ import {
   type FlagSpec,
   type Flags,
 } from '../../terminal/flags.ts';
-import { LOGIN_FLAGS } from '../../terminal/login.ts';
+import { CACERT, CERT, KEY, LOGIN_FLAGS } from '../../terminal/login.ts';
 import { KEY_FILE } from '../../terminal/point-flags.ts';
 import { timeOf } from './time.ts';
 
@@ -21,9 +21,9 @@ export const CLUSTER_FLAGS: readonly FlagSpec[] = [
     '',
     'Comma-separated client URLs. Defaults to the local cluster in the current directory, or to the member of this control plane node.',
   ),
-  textFlag('cacert', '', 'Path to the CA bundle used to verify server certificates.'),
-  textFlag('cert', '', 'Path to the client TLS certificate file.'),
-  textFlag('key', '', 'Path to the private key for --cert.'),
+  CACERT,
+  CERT,
+  KEY,
   ...LOGIN_FLAGS,
   textFlag(
     'cluster-name',
@@ -58,11 +58,6 @@ export const COMPRESSION: FlagSpec = {
   ),
   choices: COMPRESSIONS,
 };
-
-export const SECONDARY = boolFlag(
-  'secondary',
-  'Use backup.secondary instead of backup.destination. Only in a Job from CronJob NAME-secondary.',
-);
 
 export const RETENTION_FLAGS: readonly FlagSpec[] = [
   intFlag(

@@ -15,7 +15,7 @@ import { counter, eraseProgress, note } from '../../terminal/progress.ts';
 import { jsonText } from '../../wire/json/go-json.ts';
 import { countText } from '../restore/point-text.ts';
 import { accessOf, kitFile } from './cluster.ts';
-import { SECONDARY } from './flags.ts';
+import { PLAN, SECONDARY } from '../../terminal/job-flags.ts';
 import { openSource, type ImportSource } from './import-source.ts';
 import { CONFLICT_CHOICE, Tally, planText, resultText, type Policy } from './import-text.ts';
 import { ReplacedValues } from './replaced-values.ts';
@@ -24,7 +24,7 @@ const CONFLICT_POLICIES = ['keep', 'overwrite'] as const;
 const LEASE_POLICIES = ['skip', 'detach'] as const;
 
 export const IMPORT_FLAGS: readonly FlagSpec[] = [
-  boolFlag('plan', 'Print the plan without changing anything.'),
+  PLAN,
   YES,
   {
     ...textFlag(

@@ -11,11 +11,10 @@ import {
   durationFlag,
   intFlag,
   listFlag,
-  textFlag,
   type FlagSpec,
   type Flags,
 } from '../../terminal/flags.ts';
-import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
+import { CACERT, CERT, KEY, LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
 import { hasEtcdName } from '../../platform/process/identity.ts';
 import { grpcProxyFor } from '../../platform/proxy-settings.ts';
 import type { Globals } from '../../terminal/program.ts';
@@ -32,9 +31,9 @@ const REACHABLE_MS = 3_000;
 
 export const GLOBAL_FLAGS: readonly FlagSpec[] = [
   listFlag('endpoints', DEFAULT_ENDPOINT, 'Comma-separated client URLs of the members.'),
-  textFlag('cacert', '', 'Path to the CA bundle used to verify server certificates.'),
-  textFlag('cert', '', 'Path to the client TLS certificate file.'),
-  textFlag('key', '', 'Path to the private key for --cert.'),
+  CACERT,
+  CERT,
+  KEY,
   boolFlag(
     'insecure-skip-tls-verify',
     'Skip server certificate verification. Use only for testing.',
