@@ -10,10 +10,10 @@ import {
   COMPRESSION,
   ENCRYPTION_FLAGS,
   RETENTION_FLAGS,
-  SECONDARY,
   choiceFlags,
   destinationArgument,
 } from './backup/flags.ts';
+import { FORCE_BACKUP, RANGES, SECONDARY, VERIFY_ALL } from '../terminal/job-flags.ts';
 import { IMPORT_FLAGS, runImportCommand } from './backup/import.ts';
 import { printCatalog } from './backup/list.ts';
 import { runDownload, runOpen } from './backup/open.ts';
@@ -24,7 +24,6 @@ import { openWatched } from './backup/watched-destination.ts';
 import { runSave, runSchedule } from './backup/write.ts';
 import type { Command, Program } from '../terminal/commands.ts';
 import { boolFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
-import { FORCE_BACKUP, RANGES, VERIFY_ALL } from '../terminal/job-flags.ts';
 import { WRITE_OUT } from '../terminal/output.ts';
 import { note } from '../terminal/progress.ts';
 import {

@@ -65,22 +65,18 @@ async function run(flags: Flags): Promise<void> {
     stopped.abort();
     setTimeout(() => process.exit(watch ? 0 : 1), SHUTDOWN_MS);
   });
-  const api = KubernetesApi.forJob();
-  try {
-    await reconcile(api, kit, {
-      watch,
-      signal: stopped.signal,
-      onStatus: (status) => (jobProbes.isConverged = isConverged(status)),
-      onConnected: () => (jobProbes.isReady = true),
-      gateTimeoutMs: flags.durationMs('gate-timeout'),
-      clientGraceMs: flags.durationMs('client-grace'),
-      reissue: flags.bool('reissue'),
-      dryRun: flags.bool('dry-run'),
-      print: (line) => process.stdout.write(`${new Date().toISOString()} ${line}\n`),
-    });
-  } finally {
-    api.close();
-  }
+  using api = KubernetesApi.forJob();
+  await reconcile(api, kit, {
+    watch,
+    signal: stopped.signal,
+    onStatus: (status) => (jobProbes.isConverged = isConverged(status)),
+    onConnected: () => (jobProbes.isReady = true),
+    gateTimeoutMs: flags.durationMs('gate-timeout'),
+    clientGraceMs: flags.durationMs('client-grace'),
+    reissue: flags.bool('reissue'),
+    dryRun: flags.bool('dry-run'),
+    print: (line) => process.stdout.write(`${new Date().toISOString()} ${line}\n`),
+  });
 }
 
 const isConverged = ({ conditions }: ReconcilerStatus): boolean =>

@@ -110,25 +110,21 @@ async function progressInBackups(disks: readonly DiskSurvey[], flags: Flags) {
  * ConfigMap.
  */
 async function recoverInPod(place: PodContext, flags: Flags): Promise<void> {
-  const api = KubernetesApi.forJob();
-  try {
-    const survey = await surveyPods(api, place);
-    process.stdout.write(surveyTable(survey.disks));
-    for (const other of survey.others) process.stdout.write(`${other}\n`);
-    if (flags.bool('survey')) return;
-    const adopts = flags.bool('adopt');
-    const planFor = (seen: PodSurvey): PodPlan =>
-      adopts ? planAdoption(seen) : planOwnRecovery(seen, flags.bool('force'));
-    const plan = planFor(survey);
-    process.stdout.write(adopts ? adoptionText(plan) : planText(plan, plan.others.map(joinStep)));
-    if (!(await isConfirmed(plan, flags.text('yes')))) return refused();
-    await recoverPods(api, place, plan, planFor);
-    process.stdout.write(
-      `\nRecovery requested. ${plan.survivor.dataDir} restarts within 30 seconds, then the other members join it. To check progress, run: binnacle doctor\n`,
-    );
-  } finally {
-    api.close();
-  }
+  using api = KubernetesApi.forJob();
+  const survey = await surveyPods(api, place);
+  process.stdout.write(surveyTable(survey.disks));
+  for (const other of survey.others) process.stdout.write(`${other}\n`);
+  if (flags.bool('survey')) return;
+  const adopts = flags.bool('adopt');
+  const planFor = (seen: PodSurvey): PodPlan =>
+    adopts ? planAdoption(seen) : planOwnRecovery(seen, flags.bool('force'));
+  const plan = planFor(survey);
+  process.stdout.write(adopts ? adoptionText(plan) : planText(plan, plan.others.map(joinStep)));
+  if (!(await isConfirmed(plan, flags.text('yes')))) return refused();
+  await recoverPods(api, place, plan, planFor);
+  process.stdout.write(
+    `\nRecovery requested. ${plan.survivor.dataDir} restarts within 30 seconds, then the other members join it. To check progress, run: binnacle doctor\n`,
+  );
 }
 
 const joinStep = ({ dataDir }: DiskSurvey): string =>

@@ -12,13 +12,9 @@ export async function* eventsUpTo(
 ): AsyncGenerator<WatchResponse, void, void> {
   if (options.startRevision > lastRevision) return;
   // A member responds to a progress request only once the watch has caught up, so keep asking.
-  const asking = setInterval(() => client.requestProgress(), PROGRESS_INTERVAL_MS);
-  try {
-    for await (const response of client.watch(key, options)) {
-      yield response;
-      if (response.revision >= lastRevision) return;
-    }
-  } finally {
-    clearInterval(asking);
+  using _asking = setInterval(() => client.requestProgress(), PROGRESS_INTERVAL_MS);
+  for await (const response of client.watch(key, options)) {
+    yield response;
+    if (response.revision >= lastRevision) return;
   }
 }

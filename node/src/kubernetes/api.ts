@@ -228,6 +228,10 @@ export class KubernetesApi {
     this.connection.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   private async send<R>(
     method: string,
     of: Resource<KubernetesObject>,

@@ -212,8 +212,7 @@ export class LocalRole {
           members: Object.fromEntries(state.members.map((one) => [one.name, peerUrl(state, one)])),
         }),
       read: () => Promise.resolve(state.standby ?? NEW_PRIMARY),
-      update: (change) =>
-        Promise.resolve().then(() => this.record(change(state.standby ?? NEW_PRIMARY))),
+      update: (change) => Promise.try(() => this.record(change(state.standby ?? NEW_PRIMARY))),
       ownPromotions: () => this.ownPromotions(),
       beforeInstall: () => Promise.resolve(),
       announce: (reason, message) =>

@@ -129,12 +129,8 @@ export function realWorld(disk: Disk = new RealDisk()): World {
 
 /** Makes a directory's entries durable. */
 export async function syncDirectory(path: string): Promise<void> {
-  const directory = await fs.promises.open(path, 'r');
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
+  await using directory = await fs.promises.open(path, 'r');
+  await directory.sync();
 }
 
 /** For a temporary copy, which is of no use after a crash. */

@@ -35,7 +35,7 @@ export async function unlessStalled<T>(
   const stalled = Promise.withResolvers<never>();
   let lastBytes = 0;
   let quietChecks = 0;
-  const timer = setInterval(() => {
+  using _timer = setInterval(() => {
     const bytes = transferredBytes(requests);
     quietChecks = bytes === lastBytes ? quietChecks + 1 : 0;
     lastBytes = bytes;
@@ -46,11 +46,7 @@ export async function unlessStalled<T>(
     // Google's SDK takes no signal.
     for (const request of requests) request.destroy();
   }, limitMs / CHECKS);
-  try {
-    return await Promise.race([stalled.promise, watched.run(requests, work, aborter.signal)]);
-  } finally {
-    clearInterval(timer);
-  }
+  return await Promise.race([stalled.promise, watched.run(requests, work, aborter.signal)]);
 }
 
 function transferredBytes(requests: ReadonlySet<ClientRequest>): number {

@@ -50,59 +50,55 @@ export async function restoreOverCluster(
 ): Promise<Outcome> {
   const { source, point } = restore;
   const { access, kit } = target;
-  const api = kit && KubernetesApi.forJob();
-  try {
-    const record = kit && api && new RestoreRecord(api, kit);
-    const rescue =
-      access.kind === 'kubernetes' ? kit && api && new LostClusterRestore(api, kit) : undefined;
-    const lost = await rescue?.detect(target.allowsAbsent);
-    if (target.requiresEmpty && lost === undefined) {
-      throw new Error(
-        `nothing was restored: --if-empty is set, and ${access.name} is not a Kubernetes cluster without data`,
-      );
-    }
-    // Reading the data can take minutes, so fail first if the cluster is unreachable.
-    const databaseBytes = lost === undefined ? await databaseBytesOf(access) : 0;
-    const space = await planSafetySpace(
-      restore,
-      target,
-      target.takesSafetyBackup ? databaseBytes : 0,
+  using api = kit && KubernetesApi.forJob();
+  const record = kit && api && new RestoreRecord(api, kit);
+  const rescue =
+    access.kind === 'kubernetes' ? kit && api && new LostClusterRestore(api, kit) : undefined;
+  const lost = await rescue?.detect(target.allowsAbsent);
+  if (target.requiresEmpty && lost === undefined) {
+    throw new Error(
+      `nothing was restored: --if-empty is set, and ${access.name} is not a Kubernetes cluster without data`,
     );
-    const { current, hasAuth = false } = lost === undefined ? await runningAccess(target) : {};
-    const last = await accessToKeep(restore, target, current);
-    // The only member that is left may have missed a revocation, and so may the last backup.
-    const isOwnAccess = (current && last.accounts === current) || isOwnedBy(point.backup, access);
-    const keepsRecorded = kit && api && isOwnAccess && !target.restoresAuth;
-    const recorded = keepsRecorded ? await recordedAccounts(api, kit) : undefined;
-    const warned = { ...point, warnings: [...point.warnings, ...space.warnings, ...last.warnings] };
-    const cluster = {
-      ...target,
-      record,
-      current,
-      space,
-      empty: rescue && lost && { rescue, lost },
-    };
-    const epoch = lost === undefined ? await epochOf(access) : 0;
-    const restoredAccess = {
-      newest: target.restoresAuth ? undefined : last.accounts,
-      recorded,
-      running: current,
-      wasAuthEnabled: hasAuth || last.wasAuthEnabled,
-      disablesAuth: target.disablesAuth,
-      rootPassword: lost && target.rootPassword,
-      hasClients: kit?.clients !== undefined,
-      ledger: access.stateDir === undefined ? undefined : readClientState(access.stateDir).ledger,
-      login: access.login,
-      certificateUser: certificateUserOf(target),
-      saltSeed: randomUUID(),
-    };
-    const edit = (database: string) => editDatabase(database, restoredAccess, epoch);
-    return await withSnapshotFile(source, point, edit, (built) =>
-      planAndRestore({ ...restore, point: warned }, cluster, built),
-    );
-  } finally {
-    api?.close();
   }
+  // Reading the data can take minutes, so fail first if the cluster is unreachable.
+  const databaseBytes = lost === undefined ? await databaseBytesOf(access) : 0;
+  const space = await planSafetySpace(
+    restore,
+    target,
+    target.takesSafetyBackup ? databaseBytes : 0,
+  );
+  const { current, hasAuth = false } = lost === undefined ? await runningAccess(target) : {};
+  const last = await accessToKeep(restore, target, current);
+  // The only member that is left may have missed a revocation, and so may the last backup.
+  const isOwnAccess = (current && last.accounts === current) || isOwnedBy(point.backup, access);
+  const keepsRecorded = kit && api && isOwnAccess && !target.restoresAuth;
+  const recorded = keepsRecorded ? await recordedAccounts(api, kit) : undefined;
+  const warned = { ...point, warnings: [...point.warnings, ...space.warnings, ...last.warnings] };
+  const cluster = {
+    ...target,
+    record,
+    current,
+    space,
+    empty: rescue && lost && { rescue, lost },
+  };
+  const epoch = lost === undefined ? await epochOf(access) : 0;
+  const restoredAccess = {
+    newest: target.restoresAuth ? undefined : last.accounts,
+    recorded,
+    running: current,
+    wasAuthEnabled: hasAuth || last.wasAuthEnabled,
+    disablesAuth: target.disablesAuth,
+    rootPassword: lost && target.rootPassword,
+    hasClients: kit?.clients !== undefined,
+    ledger: access.stateDir === undefined ? undefined : readClientState(access.stateDir).ledger,
+    login: access.login,
+    certificateUser: certificateUserOf(target),
+    saltSeed: randomUUID(),
+  };
+  const edit = (database: string) => editDatabase(database, restoredAccess, epoch);
+  return await withSnapshotFile(source, point, edit, (built) =>
+    planAndRestore({ ...restore, point: warned }, cluster, built),
+  );
 }
 
 /** If damage hides the current users, the newest at the destination are the last that are known. */

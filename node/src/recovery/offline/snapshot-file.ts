@@ -75,17 +75,13 @@ export async function copyDatabase(
   withProgress: Progress = (content) => content,
 ): Promise<void> {
   await using source = await open(from, 'r');
-  const target = await open(to, 'wx', 0o600);
-  try {
-    const content = withProgress(chunksOf(source, databaseBytes), {
-      title: `copying ${from}`,
-      totalBytes: databaseBytes,
-    });
-    await writeFile(target, content);
-    await target.sync();
-  } finally {
-    await target.close();
-  }
+  await using target = await open(to, 'wx', 0o600);
+  const content = withProgress(chunksOf(source, databaseBytes), {
+    title: `copying ${from}`,
+    totalBytes: databaseBytes,
+  });
+  await writeFile(target, content);
+  await target.sync();
 }
 
 /** The buffer is reused for the next chunk. */
