@@ -69,6 +69,18 @@ const MODULES: Record<string, readonly string[]> = {
     'client',
     'cluster-config',
   ],
+  standby: [
+    'apply',
+    'backup',
+    'base',
+    'kubernetes',
+    'platform',
+    'pod',
+    'recovery',
+    'server',
+    'storage',
+    'wire',
+  ],
   'key-import': ['base', 'platform', 'client'],
   console: ['base', 'wire', 'platform', 'client', 'key-import'],
   terminal: ['base', 'wire', 'platform', 'server-flags', 'client'],
@@ -126,6 +138,7 @@ const MODULES: Record<string, readonly string[]> = {
     'status',
     'terminal',
     'cluster-config',
+    'standby',
   ],
   cli: [
     ...SERVER,
@@ -146,6 +159,7 @@ const MODULES: Record<string, readonly string[]> = {
     ...['key-import', 'console', 'terminal', 'status', 'cluster-config', 'kubectl', 'local'],
     'takeover',
     'control-plane',
+    'standby',
   ],
 };
 
@@ -252,6 +266,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'recovery',
     'client',
     'testing',
+    'standby',
   ],
   'test/tidy': [
     '.',

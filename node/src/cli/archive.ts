@@ -14,7 +14,7 @@ import { Client } from '../client/index.ts';
 import { archiveSummary } from '../client/archive-summary.ts';
 import type { KitFile } from '../cluster-config/index.ts';
 import { KubernetesApi, RecordStore } from '../kubernetes/index.ts';
-import { answerInquiries } from '../recovery/standby/inquiry.ts';
+import { answerInquiries } from '../standby/inquiry.ts';
 import { durationMs } from '../server-flags/duration.ts';
 import { accessOf, kitFile } from './backup/cluster.ts';
 import {

@@ -160,7 +160,7 @@ async function startIn(
   const onFatal = (error: unknown): void => lifecycle.fail(error);
   if (config.kubernetes !== undefined) {
     const member = new PodMember(config, logger, onFatal, process.env, async (deps) =>
-      (await import('../recovery/standby/in-pod.ts')).standbyRoles(deps),
+      (await import('../standby/in-pod.ts')).standbyRoles(deps),
     );
     await member.start();
     return member;

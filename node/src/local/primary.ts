@@ -2,7 +2,7 @@
 // their processes start.
 import type { StepDown } from '../base/index.ts';
 import { provenanceOf } from '../backup/archive/promotions.ts';
-import type { Primary, PrimaryFacts } from '../recovery/standby/primary.ts';
+import type { Primary, PrimaryFacts } from '../standby/primary.ts';
 import { installationIn, type InstalledCluster } from './installation.ts';
 import type { MemberView, Observer } from './observer.ts';
 import type { Paths } from './paths.ts';

@@ -1,5 +1,5 @@
 // A pod's part in the standby settings. The code that reads archives is large, so it is passed in,
-// and is loaded only by the pods that need it (recovery/standby/in-pod.ts).
+// and is loaded only by the pods that need it (standby/in-pod.ts).
 import type { StandbyProgress } from '../base/index.ts';
 import { STANDBY_FROM, type PodReport } from '../kubernetes/index.ts';
 import { callUrl } from '../peer/index.ts';

@@ -2,10 +2,10 @@
 // pod, a member that a promotion leaves out does not join.
 import { pause, type StandbyProgress } from '../../../node/src/base/index.ts';
 import { Promotions } from '../../../node/src/backup/archive/promotions.ts';
-import { PrimaryWatch } from '../../../node/src/recovery/standby/primary-watch.ts';
-import { primaryOf } from '../../../node/src/recovery/standby/primary.ts';
-import type { Site } from '../../../node/src/recovery/standby/site.ts';
-import { StandbyMember } from '../../../node/src/recovery/standby/standby-member.ts';
+import { PrimaryWatch } from '../../../node/src/standby/primary-watch.ts';
+import { primaryOf } from '../../../node/src/standby/primary.ts';
+import type { Site } from '../../../node/src/standby/site.ts';
+import { StandbyMember } from '../../../node/src/standby/standby-member.ts';
 import { gatedDisk } from '../cluster/gated-disk.ts';
 import { DATA_DIR, type Host } from '../cluster/host.ts';
 import { ProcessClock } from '../world/clock.ts';

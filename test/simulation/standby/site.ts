@@ -9,7 +9,7 @@ import {
 } from '../../../node/src/base/index.ts';
 import type { SealingKey } from '../../../node/src/backup/encryption.ts';
 import { BackupError, type Destination } from '../../../node/src/backup/index.ts';
-import type { StandbySettings } from '../../../node/src/recovery/standby/role.ts';
+import type { StandbySettings } from '../../../node/src/standby/role.ts';
 import { ArchiverHost } from '../archive/archiver-host.ts';
 import { SimBucket, within } from '../archive/bucket.ts';
 import type { MemberObserver } from '../checks/observer.ts';

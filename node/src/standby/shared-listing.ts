@@ -1,6 +1,6 @@
 // Promotions and timelines sort after the log, so the response that shows no new segment usually
 // contains them too. Sharing it makes an idle step cost one request.
-import type { Destination, StoredObject } from '../../backup/destinations/destination.ts';
+import type { Destination, StoredObject } from '../backup/destinations/destination.ts';
 
 /**
  * For one step. A page that reaches the last object also serves later listings, until an object is

@@ -1,17 +1,17 @@
 // Decides from a listing of the source whether a copy continues, or starts again from a base backup.
-import { replacedBy, type Followed, type PromotionMark } from '../../base/index.ts';
-import type { ArchiveCatalog } from '../../backup/archive/catalog.ts';
+import { replacedBy, type Followed, type PromotionMark } from '../base/index.ts';
+import type { ArchiveCatalog } from '../backup/archive/catalog.ts';
 import {
   compareTimelines,
   concurrentHistories,
   historyOf,
   latestTimeline,
-} from '../../backup/archive/history.ts';
-import { baseAmong, recoverableRanges, selectTimelines } from '../../backup/archive/ranges.ts';
-import type { BaseBackup, Timeline } from '../../backup/archive/timeline.ts';
-import type { SealingKey } from '../../backup/encryption.ts';
-import { BackupError } from '../../backup/errors.ts';
-import { ownedBy, ownerText, type Owner } from '../../backup/owner.ts';
+} from '../backup/archive/history.ts';
+import { baseAmong, recoverableRanges, selectTimelines } from '../backup/archive/ranges.ts';
+import type { BaseBackup, Timeline } from '../backup/archive/timeline.ts';
+import type { SealingKey } from '../backup/encryption.ts';
+import { BackupError } from '../backup/errors.ts';
+import { ownedBy, ownerText, type Owner } from '../backup/owner.ts';
 import type { Origin } from './copy.ts';
 
 /** A member without a copy waits this long for the base backup of a new timeline. */

@@ -1,15 +1,15 @@
 // Brings a copy to the end of its timeline, and builds a new copy from a base backup. Both are the
 // steps of a point-in-time restore.
-import { timestampOf } from '../../apply/index.ts';
-import { present } from '../../base/index.ts';
-import type { ArchiveSource } from '../../backup/archive/ranges.ts';
-import { listNextSegments } from '../../backup/archive/segment-listing.ts';
-import { pointOf } from '../../backup/archive/segment.ts';
-import { chainOf, type Segment } from '../../backup/archive/timeline.ts';
-import { BackupError } from '../../backup/errors.ts';
-import { ownerText } from '../../backup/owner.ts';
-import { membersOfData } from '../../server/index.ts';
-import { downloadDatabase, replayLog } from '../point-in-time/replay-log.ts';
+import { timestampOf } from '../apply/index.ts';
+import { present } from '../base/index.ts';
+import type { ArchiveSource } from '../backup/archive/ranges.ts';
+import { listNextSegments } from '../backup/archive/segment-listing.ts';
+import { pointOf } from '../backup/archive/segment.ts';
+import { chainOf, type Segment } from '../backup/archive/timeline.ts';
+import { BackupError } from '../backup/errors.ts';
+import { ownerText } from '../backup/owner.ts';
+import { membersOfData } from '../server/index.ts';
+import { downloadDatabase, replayLog } from '../recovery/point-in-time/replay-log.ts';
 import type { Rebuild } from './choose-base.ts';
 import { Copy, copyDirectories, pathsIn, renameDurably, type Place } from './copy.ts';
 import { ofKnownVersions } from './known-versions.ts';

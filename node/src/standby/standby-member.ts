@@ -9,7 +9,7 @@ import {
   type CopyPosition,
   type StandbyProgress,
   type StandbyState,
-} from '../../base/index.ts';
+} from '../base/index.ts';
 import { followedBy } from './choose-base.ts';
 import { Copy, setAside } from './copy.ts';
 import { Follower } from './follower.ts';

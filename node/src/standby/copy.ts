@@ -1,15 +1,15 @@
 // A member's copy of the source's database. It is stored next to the member's data directory, with
 // the same layout, so that a promotion only has to rename it.
 import { dirname } from 'node:path';
-import { pause, utf8FromText, type Installation } from '../../base/index.ts';
-import type { Point } from '../../backup/archive/names.ts';
+import { pause, utf8FromText, type Installation } from '../base/index.ts';
+import type { Point } from '../backup/archive/names.ts';
 import {
   Replay,
   dataPaths,
   siblingPaths,
   type DataPaths,
   type RestoreWorld,
-} from '../../server/index.ts';
+} from '../server/index.ts';
 
 const ORIGIN_KEY = utf8FromText('binnacleStandby');
 

@@ -1,8 +1,8 @@
 // The source's destination, with a record of when it last responded, and a way to stop waiting for
 // it. A forced promotion must not wait for a destination that was lost with the source.
-import type { Clock } from '../../base/index.ts';
-import type { Destination } from '../../backup/destinations/destination.ts';
-import { BackupError, isBackupError } from '../../backup/errors.ts';
+import type { Clock } from '../base/index.ts';
+import type { Destination } from '../backup/destinations/destination.ts';
+import { BackupError, isBackupError } from '../backup/errors.ts';
 
 export class WatchedSource {
   readonly destination: Destination;

@@ -1,13 +1,13 @@
 // What following and a promotion cost at a destination that deletes nothing, at two ages.
 import { expect, test } from 'vitest';
-import { SILENT_LOGGER } from '../../base/index.ts';
-import { MemoryDisk } from '../../base/testing/memory-disk.ts';
-import { segmentObject, type Point } from '../../backup/archive/names.ts';
-import { sealingKey } from '../../backup/encryption.ts';
-import { TestTimeline } from '../../backup/testing/archives.ts';
-import { CountingDestination } from '../../backup/testing/counting-destination.ts';
-import { realClock, realRandom } from '../../platform/index.ts';
-import { ArchivedCluster, at } from '../testing/archived-cluster.ts';
+import { SILENT_LOGGER } from '../base/index.ts';
+import { MemoryDisk } from '../base/testing/memory-disk.ts';
+import { segmentObject, type Point } from '../backup/archive/names.ts';
+import { sealingKey } from '../backup/encryption.ts';
+import { TestTimeline } from '../backup/testing/archives.ts';
+import { CountingDestination } from '../backup/testing/counting-destination.ts';
+import { realClock, realRandom } from '../platform/index.ts';
+import { ArchivedCluster, at } from '../recovery/testing/archived-cluster.ts';
 import { Follower } from './follower.ts';
 
 const TIMELINE = '0001-00000000';

@@ -1,10 +1,10 @@
 // On Kubernetes, members hold no credentials for their cluster's own destination. They ask the
 // archiver to read its announcements, through the cluster state ConfigMap.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf, pause, type PromotionMark } from '../../base/index.ts';
-import { Promotions } from '../../backup/archive/promotions.ts';
-import type { Destination } from '../../backup/destinations/destination.ts';
-import { isStandby, type RecordStore } from '../../kubernetes/index.ts';
+import { messageOf, pause, type PromotionMark } from '../base/index.ts';
+import { Promotions } from '../backup/archive/promotions.ts';
+import type { Destination } from '../backup/destinations/destination.ts';
+import { isStandby, type RecordStore } from '../kubernetes/index.ts';
 import type { Site } from './site.ts';
 
 const ASK_POLL_MS = 250;

@@ -1,14 +1,14 @@
 // Moves data between a member's data directory and its copy when the cluster's role changes. Every
 // step can be repeated after a crash, and none deletes data.
-import type { CopyPosition, Promotion } from '../../base/index.ts';
+import type { CopyPosition, Promotion } from '../base/index.ts';
 import {
   membersOfData,
   promotionIn,
   replaceMembers,
   setPromotion,
   writeInitialLog,
-} from '../../server/index.ts';
-import { finish } from '../point-in-time/restored-state.ts';
+} from '../server/index.ts';
+import { finish } from '../recovery/point-in-time/restored-state.ts';
 import { Copy, copyDirectories, pathsIn, renameDurably, setAside, type Place } from './copy.ts';
 import { clusterOf } from './role.ts';
 

@@ -1,13 +1,7 @@
 // A standby on Kubernetes. Its state is part of the cluster state ConfigMap, so a promotion and the
 // identity of the promoted data are one write.
-import {
-  NEW_PRIMARY,
-  parseId,
-  present,
-  type Promotion,
-  type StandbyState,
-} from '../../base/index.ts';
-import { urlOf } from '../../backup/destinations/urls.ts';
+import { NEW_PRIMARY, parseId, present, type Promotion, type StandbyState } from '../base/index.ts';
+import { urlOf } from '../backup/destinations/urls.ts';
 import {
   ARCHIVES,
   DISCARD_SUCCESSOR,
@@ -21,8 +15,8 @@ import {
   type ClusterRecord,
   type DataMark,
   type KitStandbySource,
-} from '../../kubernetes/index.ts';
-import { ownerOf, type StandbyDeps, type StandbyRoles } from '../../pod/index.ts';
+} from '../kubernetes/index.ts';
+import { ownerOf, type StandbyDeps, type StandbyRoles } from '../pod/index.ts';
 import type { StandbySource } from './follower.ts';
 import { inquire } from './inquiry.ts';
 import { openSource } from './open-source.ts';

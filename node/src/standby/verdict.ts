@@ -5,7 +5,7 @@ import {
   type PromotionMark,
   type StandbyProgress,
   type Successor,
-} from '../../base/index.ts';
+} from '../base/index.ts';
 import type { Request } from './role.ts';
 import { refusalOf, successorOf, type Held, type KnownSuccessor } from './successor.ts';
 

@@ -1,8 +1,8 @@
 // Opens the destination and the keys that standby.from names.
-import { openDestination } from '../../backup/destinations/open-destination.ts';
-import { readKeyFile } from '../../backup/encryption.ts';
-import { ownerOfText } from '../../backup/owner.ts';
-import type { BackupLocation } from '../bootstrap-from/source.ts';
+import { openDestination } from '../backup/destinations/open-destination.ts';
+import { readKeyFile } from '../backup/encryption.ts';
+import { ownerOfText } from '../backup/owner.ts';
+import type { BackupLocation } from '../recovery/bootstrap-from/source.ts';
 import type { StandbySource } from './follower.ts';
 
 /** '' means not set. */

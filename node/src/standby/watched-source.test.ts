@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { CloudDestination } from '../../backup/destinations/cloud-destination.ts';
-import type { CloudService } from '../../backup/destinations/cloud-service.ts';
-import { realClock } from '../../platform/index.ts';
+import { CloudDestination } from '../backup/destinations/cloud-destination.ts';
+import type { CloudService } from '../backup/destinations/cloud-service.ts';
+import { realClock } from '../platform/index.ts';
 import { WatchedSource } from './watched-source.ts';
 
 test('a destination is not silent while a large segment arrives slowly', async () => {

@@ -1,5 +1,5 @@
 // Keeps one member's copy current with the source's archive, and reports how far it is.
-import { IDLE_TIMESTAMP_MS } from '../../apply/index.ts';
+import { IDLE_TIMESTAMP_MS } from '../apply/index.ts';
 import {
   DESTINATION_SILENCE_MS,
   messageOf,
@@ -7,15 +7,15 @@ import {
   type Followed,
   type PromotionMark,
   type StandbyProgress,
-} from '../../base/index.ts';
-import { loadArchive } from '../../backup/archive/catalog.ts';
-import { Promotions } from '../../backup/archive/promotions.ts';
-import { highestRevision, type ArchiveSource } from '../../backup/archive/ranges.ts';
-import type { Timeline } from '../../backup/archive/timeline.ts';
-import type { Destination } from '../../backup/destinations/destination.ts';
-import type { SealingKey } from '../../backup/encryption.ts';
-import { isBackupError } from '../../backup/errors.ts';
-import { BackendCorruptError } from '../../storage/index.ts';
+} from '../base/index.ts';
+import { loadArchive } from '../backup/archive/catalog.ts';
+import { Promotions } from '../backup/archive/promotions.ts';
+import { highestRevision, type ArchiveSource } from '../backup/archive/ranges.ts';
+import type { Timeline } from '../backup/archive/timeline.ts';
+import type { Destination } from '../backup/destinations/destination.ts';
+import type { SealingKey } from '../backup/encryption.ts';
+import { isBackupError } from '../backup/errors.ts';
+import { BackendCorruptError } from '../storage/index.ts';
 import { buildCopy, catchUp } from './catch-up.ts';
 import {
   chooseBase,

@@ -1,14 +1,14 @@
 // Decides when a member must load its source's catalog again. That reads every manifest, whereas
 // noticing a change takes a listing or two, however old the archive is.
-import { backoffDelayMs, type Clock } from '../../base/index.ts';
-import type { ArchiveSource } from '../../backup/archive/ranges.ts';
-import { listBackupObjects } from '../../backup/catalog.ts';
+import { backoffDelayMs, type Clock } from '../base/index.ts';
+import type { ArchiveSource } from '../backup/archive/ranges.ts';
+import { listBackupObjects } from '../backup/catalog.ts';
 import {
   objectsBetween,
   type Listing,
   type StoredObject,
-} from '../../backup/destinations/destination.ts';
-import { keyIdsOf } from '../../backup/encryption.ts';
+} from '../backup/destinations/destination.ts';
+import { keyIdsOf } from '../backup/encryption.ts';
 
 /** A base backup is completed, or fails its verification, while it is among the newest. */
 const WATCHED_OBJECTS = 30;

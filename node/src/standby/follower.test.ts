@@ -1,16 +1,16 @@
 // One member's copy, against an archive that a real state machine has written.
 import { expect, test, vi } from 'vitest';
-import { timestampRequest } from '../../apply/index.ts';
-import { SILENT_LOGGER } from '../../base/index.ts';
-import { MemoryDisk } from '../../base/testing/memory-disk.ts';
-import type { TimelineRecord } from '../../backup/archive/base-link.ts';
-import { sealingKey, type SealingKey } from '../../backup/encryption.ts';
-import { BackupError } from '../../backup/errors.ts';
-import { updateManifest } from '../../backup/manifest-store.ts';
-import { realClock, realRandom } from '../../platform/index.ts';
-import { Backend } from '../../storage/index.ts';
-import { CompactionRequest } from '../../wire/gen/rpc.ts';
-import { ArchivedCluster, at, valuesOf } from '../testing/archived-cluster.ts';
+import { timestampRequest } from '../apply/index.ts';
+import { SILENT_LOGGER } from '../base/index.ts';
+import { MemoryDisk } from '../base/testing/memory-disk.ts';
+import type { TimelineRecord } from '../backup/archive/base-link.ts';
+import { sealingKey, type SealingKey } from '../backup/encryption.ts';
+import { BackupError } from '../backup/errors.ts';
+import { updateManifest } from '../backup/manifest-store.ts';
+import { realClock, realRandom } from '../platform/index.ts';
+import { Backend } from '../storage/index.ts';
+import { CompactionRequest } from '../wire/gen/rpc.ts';
+import { ArchivedCluster, at, valuesOf } from '../recovery/testing/archived-cluster.ts';
 import { Follower } from './follower.ts';
 
 const QUOTA_BYTES = 1024 * 1024;

@@ -1,6 +1,6 @@
 // How often a member lists its source. A cloud bills each listing, and a standby can be idle for
 // years. docs/tasks/object-storage.md has the resulting cost.
-import type { Clock } from '../../base/index.ts';
+import type { Clock } from '../base/index.ts';
 
 const BUSY_POLL_MS = 1_000;
 const IDLE_POLL_MS = 6_000;

@@ -1,6 +1,6 @@
 // The promotions that a standby's own destination announces. They show what happened at this site
 // before it was reinstalled, or before an older copy of its state was put back.
-import { backoffDelayMs, messageOf, type PromotionMark } from '../../base/index.ts';
+import { backoffDelayMs, messageOf, type PromotionMark } from '../base/index.ts';
 import type { Site } from './site.ts';
 
 const FIRST_RETRY_MS = 1_000;

@@ -1,9 +1,9 @@
 // Keeps a standby from applying the entries of a later version, which it might apply differently.
-import { timestampOf } from '../../apply/index.ts';
-import { compareVersions, majorMinor } from '../../base/index.ts';
-import { BackupError } from '../../backup/errors.ts';
-import { BINNACLE_VERSION } from '../../server/index.ts';
-import type { Entry } from '../../wire/gen/raft.ts';
+import { timestampOf } from '../apply/index.ts';
+import { compareVersions, majorMinor } from '../base/index.ts';
+import { BackupError } from '../backup/errors.ts';
+import { BINNACLE_VERSION } from '../server/index.ts';
+import type { Entry } from '../wire/gen/raft.ts';
 
 const withoutPatch = (version: string): string => `${majorMinor(version)}.0`;
 

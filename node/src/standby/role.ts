@@ -7,9 +7,9 @@ import {
   type CopyPosition,
   type Promotion,
   type StandbyState,
-} from '../../base/index.ts';
-import { compareTimelines } from '../../backup/archive/history.ts';
-import { plannedCluster } from '../../server/index.ts';
+} from '../base/index.ts';
+import { compareTimelines } from '../backup/archive/history.ts';
+import { plannedCluster } from '../server/index.ts';
 import type { KnownSuccessor } from './successor.ts';
 
 /** How long members with the same source may take to reach the same entry. */

@@ -9,9 +9,9 @@ import {
   type PromotionMark,
   type StandbyState,
   type StepDown,
-} from '../../base/index.ts';
-import { Promotions, announce, isOwn, supersedingOf } from '../../backup/archive/promotions.ts';
-import { ownerText } from '../../backup/owner.ts';
+} from '../base/index.ts';
+import { Promotions, announce, isOwn, supersedingOf } from '../backup/archive/promotions.ts';
+import { ownerText } from '../backup/owner.ts';
 import type { StandbySource } from './follower.ts';
 import type { Primary, PrimaryFacts } from './primary.ts';
 import { asStandby, isForcedDue, withRequestUsed, type StandbySettings } from './role.ts';

@@ -1,13 +1,13 @@
 // What the watch of a primary (primary-watch.ts) needs from its members.
-import { formatId, type NamedInstallation, type StepDown } from '../../base/index.ts';
-import type { Provenance } from '../../backup/archive/promotions.ts';
+import { formatId, type NamedInstallation, type StepDown } from '../base/index.ts';
+import type { Provenance } from '../backup/archive/promotions.ts';
 import {
   formerMembers,
   installationOf,
   promotionIn,
   stepDownAsSuperseded,
   type Member,
-} from '../../server/index.ts';
+} from '../server/index.ts';
 
 export interface PrimaryFacts extends Provenance {
   readonly stepDown: StepDown | undefined;

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { NEW_STANDBY, type PromotionMark } from '../../base/index.ts';
-import { announce } from '../../backup/archive/promotions.ts';
-import { MemoryDestination } from '../../backup/testing/memory-destination.ts';
-import { placeholderRecord } from '../../kubernetes/index.ts';
-import { realWorld } from '../../platform/index.ts';
+import { NEW_STANDBY, type PromotionMark } from '../base/index.ts';
+import { announce } from '../backup/archive/promotions.ts';
+import { MemoryDestination } from '../backup/testing/memory-destination.ts';
+import { placeholderRecord } from '../kubernetes/index.ts';
+import { realWorld } from '../platform/index.ts';
 import { answerInquiries, inquire } from './inquiry.ts';
 
 const PROMOTION: PromotionMark = {
