@@ -4,7 +4,7 @@ import { get as getPlain } from 'node:http';
 import { get as getSecure } from 'node:https';
 import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import type { StandbyProgress } from '../../node/src/base/index.ts';
+import type { StandbyProgress } from '../../node/src/wire/standby-progress.ts';
 import { Client, optionsFromDirectory, type ClientOptions } from '../../node/src/client/index.ts';
 import { freePortRange } from '../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';

@@ -31,7 +31,7 @@ const MODULES: Record<string, readonly string[]> = {
   rpc: ['base', 'wire', 'platform'],
   peer: ['base', 'wire', 'platform'],
   platform: ['base'],
-  kubernetes: ['base', 'platform'],
+  kubernetes: ['base', 'platform', 'standby-state'],
   pki: ['base', 'platform'],
   'server-flags': ['base', 'platform'],
   kubeadm: ['base', 'platform', 'server-flags'],
@@ -40,7 +40,7 @@ const MODULES: Record<string, readonly string[]> = {
   policy: [...DATA, 'api', 'rpc', 'peer', 'platform', 'server-flags', 'diagnostics'],
   integrity: [...DATA, 'raft', 'peer', 'server-flags', 'diagnostics'],
   server: [...SERVER, 'server-flags', 'tls', 'diagnostics', 'policy', 'integrity'],
-  pod: [...SERVER, 'server', 'kubernetes'],
+  pod: [...SERVER, 'server', 'kubernetes', 'standby-state'],
   client: ['base', 'wire', 'platform'],
   'cluster-access': ['base', 'platform', 'server-flags', 'client', 'kubernetes', 'cluster-config'],
   testing: ['base', 'api', 'rpc', 'platform', 'server', 'client'],
@@ -68,6 +68,7 @@ const MODULES: Record<string, readonly string[]> = {
     'kubernetes',
     'client',
     'cluster-config',
+    'standby-state',
   ],
   standby: [
     'apply',
@@ -80,11 +81,22 @@ const MODULES: Record<string, readonly string[]> = {
     'server',
     'storage',
     'wire',
+    'standby-state',
   ],
+  'standby-state': ['base'],
   'key-import': ['base', 'platform', 'client'],
   console: ['base', 'wire', 'platform', 'client', 'key-import'],
   terminal: ['base', 'wire', 'platform', 'server-flags', 'client'],
-  status: ['base', 'wire', 'platform', 'client', 'kubernetes', 'kubeadm', 'server-flags'],
+  status: [
+    'base',
+    'wire',
+    'platform',
+    'client',
+    'kubernetes',
+    'kubeadm',
+    'server-flags',
+    'standby-state',
+  ],
   'cluster-config': ['base', 'platform', 'server-flags', 'kubernetes'],
   kubectl: [
     'base',
@@ -96,6 +108,7 @@ const MODULES: Record<string, readonly string[]> = {
     'terminal',
     'cluster-config',
     'server-flags',
+    'standby-state',
   ],
   'control-plane': [
     'backup',
@@ -139,6 +152,7 @@ const MODULES: Record<string, readonly string[]> = {
     'terminal',
     'cluster-config',
     'standby',
+    'standby-state',
   ],
   cli: [
     ...SERVER,
@@ -160,6 +174,7 @@ const MODULES: Record<string, readonly string[]> = {
     'takeover',
     'control-plane',
     'standby',
+    'standby-state',
   ],
 };
 
@@ -267,6 +282,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'client',
     'testing',
     'standby',
+    'standby-state',
   ],
   'test/tidy': [
     '.',

@@ -30,7 +30,7 @@ export * from './shared-budget.ts';
 export * from './shell-word.ts';
 export * from './slab.ts';
 export * from './installation.ts';
-export * from './standby.ts';
+export * from './succession.ts';
 export * from './step-down-token.ts';
 export * from './selection.ts';
 export * from './steps.ts';

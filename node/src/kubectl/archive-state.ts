@@ -1,5 +1,5 @@
 // Queries the state of continuous archiving from the members.
-import { isDrill } from '../base/index.ts';
+import { isDrill } from '../standby-state/index.ts';
 import { ARCHIVE_STATUS_ARGS, archiveStateOf, type ArchiveState } from '../status/archive-state.ts';
 import type { Kubectl } from './kubectl.ts';
 import { readRole } from './role.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { StandbyProgress } from '../base/index.ts';
+import type { StandbyProgress } from '../wire/standby-progress.ts';
 import { roleLines } from './role.ts';
 import type { MemberRow } from './status-model.ts';
 

@@ -1,12 +1,6 @@
 // Whether a cluster on Kubernetes is a standby, and how `status` shows that.
-import {
-  agreedToken,
-  isDrill,
-  promotionSummary,
-  standbySummary,
-  type StandbyProgress,
-  type StandbyState,
-} from '../base/index.ts';
+import { agreedToken, standbySummary, type StandbyProgress } from '../wire/standby-progress.ts';
+import { isDrill, promotionSummary, type StandbyState } from '../standby-state/index.ts';
 import { parseRecord, type ConfigMap } from '../kubernetes/index.ts';
 import type { Kubectl } from './kubectl.ts';
 import type { Line, MemberRow, StatusModel } from './status-model.ts';

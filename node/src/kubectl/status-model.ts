@@ -1,5 +1,6 @@
 // The data shown by `status` for a cluster on Kubernetes.
-import type { StandbyProgress, StandbyState } from '../base/index.ts';
+import type { StandbyProgress } from '../wire/standby-progress.ts';
+import type { StandbyState } from '../standby-state/index.ts';
 import type { Paint } from '../terminal/paint.ts';
 import type { BackupStatus } from '../wire/backup-status.ts';
 import type { ClientStatus } from '../status/clients.ts';

@@ -1,14 +1,8 @@
 // The role of a local cluster that uses the standby settings. The supervisor follows the source on
 // behalf of all members, and starts their processes only after a promotion.
 import { readdirSync } from 'node:fs';
-import {
-  NEW_PRIMARY,
-  messageOf,
-  pause,
-  type Logger,
-  type PromotionMark,
-  type StandbyState,
-} from '../base/index.ts';
+import { NEW_PRIMARY, type StandbyState } from '../standby-state/index.ts';
+import { messageOf, pause, type Logger, type PromotionMark } from '../base/index.ts';
 import { Promotions } from '../backup/archive/promotions.ts';
 import { openDestination } from '../backup/destinations/open-destination.ts';
 import { hasStandby, quotaBytes, type ClusterConfig } from '../cluster-config/index.ts';

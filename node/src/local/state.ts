@@ -2,7 +2,8 @@
 // a crash can resume.
 import * as fs from 'node:fs';
 import { z } from 'zod';
-import { NEW_STANDBY, messageOf, type StandbyState } from '../base/index.ts';
+import { NEW_STANDBY, type StandbyState } from '../standby-state/index.ts';
+import { messageOf } from '../base/index.ts';
 import { hasStandby, PORT_STEP, type ClusterConfig } from '../cluster-config/index.ts';
 import { commandLineFor } from '../platform/called-as.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';

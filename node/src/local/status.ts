@@ -1,6 +1,8 @@
 // `npm run status`: prints the status as a table or as JSON.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { agreedToken, formatId, isDrill, printable, promotionSummary } from '../base/index.ts';
+import { agreedToken } from '../wire/standby-progress.ts';
+import { formatId, printable } from '../base/index.ts';
+import { isDrill, promotionSummary } from '../standby-state/index.ts';
 import { commandLineFor } from '../platform/index.ts';
 import { readClientState } from '../server-flags/client-state.ts';
 import { clientStatuses } from '../status/clients.ts';

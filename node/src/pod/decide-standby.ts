@@ -1,5 +1,5 @@
 // The part of the startup decision that concerns a standby.
-import { NEW_STANDBY } from '../base/index.ts';
+import { NEW_STANDBY } from '../standby-state/index.ts';
 import { isStandby, placeholderRecord } from '../kubernetes/index.ts';
 import type { GatherDeps } from './gather.ts';
 import type { Decision, Situation } from './situation.ts';

@@ -1,6 +1,6 @@
 // A pod's part in the standby settings. The code that reads archives is large, so it is passed in,
 // and is loaded only by the pods that need it (standby/in-pod.ts).
-import type { StandbyProgress } from '../base/index.ts';
+import type { StandbyProgress } from '../wire/standby-progress.ts';
 import { STANDBY_FROM, type PodReport } from '../kubernetes/index.ts';
 import { callUrl } from '../peer/index.ts';
 import { PROBE_ROUTES } from '../wire/probe-routes.ts';

@@ -1,6 +1,6 @@
 // The task for backups. It maintains their volume, and reports what the backup jobs have recorded.
 import { ageText } from '../base/index.ts';
-import { isDrill } from '../base/index.ts';
+import { isDrill } from '../standby-state/index.ts';
 import type { KitFile } from '../cluster-config/index.ts';
 import { CONFIG_MAPS, CRON_JOBS, isStandby } from '../kubernetes/index.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';

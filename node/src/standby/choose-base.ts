@@ -1,5 +1,6 @@
 // Decides from a listing of the source whether a copy continues, or starts again from a base backup.
-import { replacedBy, type Followed, type PromotionMark } from '../base/index.ts';
+import { replacedBy, type PromotionMark } from '../base/index.ts';
+import type { Followed } from '../standby-state/index.ts';
 import type { ArchiveCatalog } from '../backup/archive/catalog.ts';
 import {
   compareTimelines,

@@ -1,13 +1,8 @@
 // Keeps one member's copy current with the source's archive, and reports how far it is.
 import { IDLE_TIMESTAMP_MS } from '../apply/index.ts';
-import {
-  DESTINATION_SILENCE_MS,
-  messageOf,
-  type CopyPosition,
-  type Followed,
-  type PromotionMark,
-  type StandbyProgress,
-} from '../base/index.ts';
+import { DESTINATION_SILENCE_MS, type StandbyProgress } from '../wire/standby-progress.ts';
+import { messageOf, type PromotionMark } from '../base/index.ts';
+import type { CopyPosition, Followed } from '../standby-state/index.ts';
 import { loadArchive } from '../backup/archive/catalog.ts';
 import { Promotions } from '../backup/archive/promotions.ts';
 import { highestRevision, type ArchiveSource } from '../backup/archive/ranges.ts';

@@ -1,6 +1,7 @@
 // A standby on Kubernetes. Its state is part of the cluster state ConfigMap, so a promotion and the
 // identity of the promoted data are one write.
-import { NEW_PRIMARY, parseId, present, type Promotion, type StandbyState } from '../base/index.ts';
+import { NEW_PRIMARY, type Promotion, type StandbyState } from '../standby-state/index.ts';
+import { parseId, present } from '../base/index.ts';
 import { urlOf } from '../backup/destinations/urls.ts';
 import {
   ARCHIVES,

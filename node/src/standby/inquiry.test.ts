@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { NEW_STANDBY, type PromotionMark } from '../base/index.ts';
+import { NEW_STANDBY } from '../standby-state/index.ts';
+import type { PromotionMark } from '../base/index.ts';
 import { announce } from '../backup/archive/promotions.ts';
 import { MemoryDestination } from '../backup/testing/memory-destination.ts';
 import { placeholderRecord } from '../kubernetes/index.ts';

@@ -1,6 +1,6 @@
 // Moves data between a member's data directory and its copy when the cluster's role changes. Every
 // step can be repeated after a crash, and none deletes data.
-import type { CopyPosition, Promotion } from '../base/index.ts';
+import type { CopyPosition, Promotion } from '../standby-state/index.ts';
 import {
   membersOfData,
   promotionIn,

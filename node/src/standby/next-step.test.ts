@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NEW_PRIMARY, NEW_STANDBY, type CopyPosition } from '../base/index.ts';
+import { NEW_PRIMARY, NEW_STANDBY, type CopyPosition } from '../standby-state/index.ts';
 import { nextStep, requestOf, type Situation, type Step } from './next-step.ts';
 
 const at = (index: number, timeline = '0001-00000000'): CopyPosition => ({

@@ -4,7 +4,7 @@
 //       └────────────┴──────────────┴──► ending
 //
 // A member that restarts with a listed copy, or promotes its own data, starts offering at once.
-import type { CopyPosition, StandbyState } from '../base/index.ts';
+import type { CopyPosition, StandbyState } from '../standby-state/index.ts';
 import {
   comparePositions,
   furthestOf,

@@ -2,14 +2,13 @@
 // serve, and ends the role: after a replacement, an undone step-down, or a drill.
 import {
   backoffDelayMs,
-  isDrill,
   messageOf,
   pause,
   waitAtMost,
   type PromotionMark,
-  type StandbyState,
   type StepDown,
 } from '../base/index.ts';
+import { isDrill, type StandbyState } from '../standby-state/index.ts';
 import { Promotions, announce, isOwn, supersedingOf } from '../backup/archive/promotions.ts';
 import { ownerText } from '../backup/owner.ts';
 import type { StandbySource } from './follower.ts';

@@ -1,6 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { NEW_PRIMARY, NEW_STANDBY, type CopyPosition, type StandbyState } from '../base/index.ts';
+import {
+  NEW_PRIMARY,
+  NEW_STANDBY,
+  type CopyPosition,
+  type StandbyState,
+} from '../standby-state/index.ts';
 import {
   comparePositions,
   isForcedDue,

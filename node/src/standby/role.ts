@@ -2,12 +2,11 @@
 // docs/design/standby.md.
 import {
   NEW_PRIMARY,
-  REVISION_BUMP,
-  formatId,
   type CopyPosition,
   type Promotion,
   type StandbyState,
-} from '../base/index.ts';
+} from '../standby-state/index.ts';
+import { REVISION_BUMP, formatId } from '../base/index.ts';
 import { compareTimelines } from '../backup/archive/history.ts';
 import { plannedCluster } from '../server/index.ts';
 import type { KnownSuccessor } from './successor.ts';

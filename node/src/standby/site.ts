@@ -1,6 +1,7 @@
 // What a member's standby code needs from the place where its cluster runs: Kubernetes, a local
 // supervisor or the simulation.
-import type { Promotion, PromotionMark, StandbyState } from '../base/index.ts';
+import type { Promotion, StandbyState } from '../standby-state/index.ts';
+import type { PromotionMark } from '../base/index.ts';
 import type { FollowerPlace, StandbySource } from './follower.ts';
 import type { StandbySettings } from './role.ts';
 

@@ -1,15 +1,8 @@
 // A member while its cluster is a standby. One loop follows the source. The other reads the
 // cluster's state, and offers the copy for a promotion. Neither waits for the other's outages.
-import {
-  NO_PROGRESS,
-  hexFromBytes,
-  messageOf,
-  promotionSummary,
-  waitAtMost,
-  type CopyPosition,
-  type StandbyProgress,
-  type StandbyState,
-} from '../base/index.ts';
+import { NO_PROGRESS, type StandbyProgress } from '../wire/standby-progress.ts';
+import { hexFromBytes, messageOf, waitAtMost } from '../base/index.ts';
+import { promotionSummary, type CopyPosition, type StandbyState } from '../standby-state/index.ts';
 import { followedBy } from './choose-base.ts';
 import { Copy, setAside } from './copy.ts';
 import { Follower } from './follower.ts';

@@ -1,11 +1,7 @@
 // What a standby's member may do with its copy: be promoted, or print a token. A pure function of
 // what it has observed.
-import {
-  stepDownToken,
-  type PromotionMark,
-  type StandbyProgress,
-  type Successor,
-} from '../base/index.ts';
+import { stepDownToken, type PromotionMark, type Successor } from '../base/index.ts';
+import type { StandbyProgress } from '../wire/standby-progress.ts';
 import type { Request } from './role.ts';
 import { refusalOf, successorOf, type Held, type KnownSuccessor } from './successor.ts';
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { NO_PROGRESS } from '../base/index.ts';
+import { NO_PROGRESS } from '../wire/standby-progress.ts';
 import type { ReportedCode, StateReport } from '../wire/member-states.ts';
 import { clusterState, isDoingItsJob } from './cluster-state.ts';
 import { diagnose } from './diagnose.ts';

@@ -1,5 +1,5 @@
 // The state that `binnacle doctor` collects. It is plain data, so diagnosis needs no cluster.
-import type { Promotion } from '../base/index.ts';
+import type { Promotion } from '../standby-state/index.ts';
 import type { PlacedMember, PodProblem } from '../kubernetes/index.ts';
 import type { Alarm, ArchiveStatus, HashResult, Member, StatusResult } from '../client/index.ts';
 import type { Finding } from './finding.ts';

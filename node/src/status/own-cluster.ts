@@ -1,6 +1,6 @@
 // What only the API server can tell `binnacle doctor` in a member's pod without a member list:
 // the members' addresses, and the last promotion.
-import type { Promotion } from '../base/index.ts';
+import type { Promotion } from '../standby-state/index.ts';
 import {
   CLIENT_PORT,
   KubernetesApi,

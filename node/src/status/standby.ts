@@ -1,5 +1,6 @@
 // What `binnacle doctor` reports about a standby, whose members have no quorum and no status.
-import { promotionSummary, type StandbyProgress } from '../base/index.ts';
+import { promotionSummary } from '../standby-state/index.ts';
+import type { StandbyProgress } from '../wire/standby-progress.ts';
 import { certificateFindings } from './certificates.ts';
 import { clockFindings } from './clocks.ts';
 import { DEGRADED, type Finding } from './finding.ts';

@@ -1,6 +1,6 @@
 // The JSON in which a member reports why it, or a peer, does not serve. Like /metrics, it requires
 // no authentication.
-import type { StandbyProgress } from '../base/index.ts';
+import type { StandbyProgress } from './standby-progress.ts';
 
 export const STATES_PATH = '/binnacle/states';
 const MAX_DETAIL_CHARACTERS = 2_000;

@@ -1,6 +1,7 @@
 // A member's process with the real standby code around it, as pod/pod-member.ts runs it. Unlike a
 // pod, a member that a promotion leaves out does not join.
-import { pause, type StandbyProgress } from '../../../node/src/base/index.ts';
+import { pause } from '../../../node/src/base/index.ts';
+import type { StandbyProgress } from '../../../node/src/wire/standby-progress.ts';
 import { Promotions } from '../../../node/src/backup/archive/promotions.ts';
 import { PrimaryWatch } from '../../../node/src/standby/primary-watch.ts';
 import { primaryOf } from '../../../node/src/standby/primary.ts';

@@ -1,5 +1,5 @@
 // One run: a primary, two standbys, clients, and faults that are drawn from a seed.
-import { standbySummary } from '../../../node/src/base/index.ts';
+import { standbySummary } from '../../../node/src/wire/standby-progress.ts';
 import { sealingKey } from '../../../node/src/backup/encryption.ts';
 import { SimRandom } from '../world/random.ts';
 import { Scheduler } from '../world/scheduler.ts';

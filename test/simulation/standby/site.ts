@@ -2,11 +2,10 @@
 import {
   NEW_PRIMARY,
   NEW_STANDBY,
-  agreedToken,
-  hexFromBytes,
-  type Logger,
   type StandbyState,
-} from '../../../node/src/base/index.ts';
+} from '../../../node/src/standby-state/index.ts';
+import { agreedToken } from '../../../node/src/wire/standby-progress.ts';
+import { hexFromBytes, type Logger } from '../../../node/src/base/index.ts';
 import type { SealingKey } from '../../../node/src/backup/encryption.ts';
 import { BackupError, type Destination } from '../../../node/src/backup/index.ts';
 import type { StandbySettings } from '../../../node/src/standby/role.ts';

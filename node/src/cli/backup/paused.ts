@@ -1,5 +1,5 @@
 // Scheduled backups pause while a cluster serves no clients by design. Its primary has the data.
-import { isDrill } from '../../base/index.ts';
+import { isDrill } from '../../standby-state/index.ts';
 import { readStates } from '../../client/member-pages.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
 import type { KitFile } from '../../cluster-config/index.ts';

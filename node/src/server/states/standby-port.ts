@@ -1,6 +1,6 @@
 // The client port and the metrics of a standby's member. It reports its progress, and serves no call.
 import { Registry } from 'prom-client';
-import { standbySummary, type StandbyProgress } from '../../base/index.ts';
+import { standbySummary, type StandbyProgress } from '../../wire/standby-progress.ts';
 import { registerGauge } from '../../diagnostics/index.ts';
 import { ParkedConnections } from '../../rpc/h2/parked-connections.ts';
 import type { HttpRequest, HttpResponder, RpcServer } from '../../rpc/index.ts';

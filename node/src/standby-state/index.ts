@@ -1,22 +1,6 @@
-// What the members of a standby record and report, on Kubernetes and in a local cluster alike. See
-// docs/design/standby.md. Clusters are named NAMESPACE/NAME, or NAME outside Kubernetes.
-import type { Installation } from './installation.ts';
-
-export const CLUSTER_REFERENCE = /^([a-z0-9][a-z0-9-]{0,62}\/)?[A-Za-z0-9][\w.-]{0,252}$/;
-
-/** A member that has not reached the destination for this long reports it as silent. */
-export const DESTINATION_SILENCE_MS = 30_000;
-
-/** The fact that a cluster has stopped serving. */
-export interface StepDown {
-  /** Random. */
-  readonly id: string;
-  readonly successor: string;
-  /** The ID of its installation. Absent in older records. */
-  readonly successorId?: string | undefined;
-  /** The successor was already promoted, so this entry promotes nobody. */
-  readonly isSuperseded: boolean;
-}
+// The role of a cluster and its promotions, as its members record them on Kubernetes and in a local
+// cluster alike. The `standby` module changes this state. See docs/design/standby.md.
+import type { Installation, PromotionMark } from '../base/index.ts';
 
 /** What a member's copy of the source holds. */
 export interface CopyPosition {
@@ -40,30 +24,6 @@ export interface CopyPosition {
   /** The member has read the archive to its end, so no other member can have more. */
   readonly isAtEnd: boolean;
 }
-
-/** What a promoted cluster keeps in its database, and writes to destinations. */
-export interface PromotionMark {
-  /** Random. */
-  readonly id: string;
-  readonly epoch: number;
-  /** `detached` starts a drill, which replaces no cluster and is never announced. */
-  readonly kind: 'planned' | 'forced' | 'detached';
-  readonly cluster: string;
-  readonly clusterId: string;
-  /** Older records have no installations. */
-  readonly installation?: string | undefined;
-  /** The cluster that it replaces. */
-  readonly source: string;
-  readonly sourceId: string;
-  readonly sourceInstallation?: string | undefined;
-  /** The installation of the source's successor, which it replaces too. */
-  readonly discarded?: string | undefined;
-  readonly formerMembers: readonly string[];
-}
-
-/** The installations that a promotion replaces. */
-export const replacedBy = ({ sourceInstallation, discarded }: PromotionMark): string[] =>
-  [sourceInstallation, discarded].filter((id) => id !== undefined);
 
 export interface Promotion extends PromotionMark {
   readonly position: CopyPosition;
@@ -125,62 +85,7 @@ export const NEW_STANDBY: StandbyState = {
 };
 export const NEW_PRIMARY: StandbyState = { ...NEW_STANDBY, role: 'primary' };
 
-/** What a following member reports. */
-export interface StandbyProgress {
-  /** Empty, like `revision` and `completeUntilMs` are 0, until the member has a copy. */
-  readonly source: string;
-  readonly revision: number;
-  readonly completeUntilMs: number;
-  /** The age of the oldest archived write that the copy lacks; 0 if there is none. */
-  readonly lagMs: number;
-  /** The archive lacks even the timestamps that an idle source writes. */
-  readonly isSourceSilent: boolean;
-  /** The destination has not responded, so the lag is unknown. */
-  readonly isDestinationSilent: boolean;
-  /** The successor, if the copy ends with the source's step-down. */
-  readonly steppedDownFor: string;
-  /** Why the member does not follow or is not promoted; empty if nothing prevents it. */
-  readonly problem: string;
-  /** The value for the primary's standby.stepDownFor; empty unless the copy is current. */
-  readonly token: string;
-}
-
-export const NO_PROGRESS: StandbyProgress = {
-  source: '',
-  revision: 0,
-  completeUntilMs: 0,
-  lagMs: 0,
-  isSourceSilent: false,
-  isDestinationSilent: false,
-  steppedDownFor: '',
-  problem: '',
-  token: '',
-};
-
 const timeText = (timeMs: number): string => new Date(timeMs).toISOString();
-
-export function standbySummary(progress: StandbyProgress): string {
-  const { source, revision, completeUntilMs, lagMs, steppedDownFor, problem } = progress;
-  const lag = progress.isDestinationSilent ? 'unknown' : `${(lagMs / 1000).toFixed(1)} s`;
-  return [
-    source === ''
-      ? 'no complete copy yet'
-      : `following ${source}, revision ${revision}, lag ${lag}, complete up to ${timeText(completeUntilMs)}`,
-    steppedDownFor !== '' && `the source has stepped down for ${steppedDownFor}`,
-    progress.isDestinationSilent && 'the destination does not respond',
-    progress.isSourceSilent && 'the source has stopped archiving',
-    problem,
-  ]
-    .filter(Boolean)
-    .join('; ');
-}
-
-/** The token, if a majority of the members can take over with it; otherwise ''. */
-export function agreedToken(tokens: readonly (string | undefined)[], members: number): string {
-  const isAgreed = (token: string | undefined) =>
-    tokens.filter((one) => one === token).length > members / 2;
-  return tokens.find(isAgreed) ?? '';
-}
 
 /** The plan of a promotion. */
 export function promotionSummary(promotion: Promotion): string {
