@@ -26,7 +26,10 @@ export function tailOf({ segments, start }: Timeline): Point {
   return segments.at(-1)?.last ?? start;
 }
 
-export function ownTimelines({ timelines }: ArchiveCatalog, { owner }: ArchiveContext): Timeline[] {
+export function ownTimelines(
+  { timelines }: ArchiveCatalog,
+  { owner }: Pick<ArchiveContext, 'owner'>,
+): Timeline[] {
   return timelines.filter(({ cluster }) => ownerText(cluster) === ownerText(owner));
 }
 

@@ -29,12 +29,20 @@ const LEFTOVER_AGE_MS = 3_600_000;
  */
 const MAX_LOCKED = 20;
 
+interface PruneContext extends Pick<
+  ArchiveContext,
+  'destination' | 'key' | 'note' | 'owner' | 'policy'
+> {
+  readonly clock: Pick<ArchiveContext['clock'], 'wallMs'>;
+  readonly settings: Pick<ArchiveContext['settings'], 'windowMs'>;
+}
+
 /**
  * Deletes nothing, and returns false, unless `tail` can be restored.
  * @throws BackupError Destination
  */
 export async function pruneArchive(
-  context: ArchiveContext,
+  context: PruneContext,
   id: string,
   tail: Point,
 ): Promise<boolean> {

@@ -53,7 +53,7 @@ function setUp(timeoutMs: number, voters: MemberId[] = [1n, 2n, 3n], known = vot
     logger,
     diskCheck: { peers: known.slice(1), timeoutTicks: timeoutMs / 100 || undefined },
   });
-  const vouching = new StaleDiskCheck({
+  const check = new StaleDiskCheck({
     replica,
     clock,
     logger,
@@ -72,18 +72,18 @@ function setUp(timeoutMs: number, voters: MemberId[] = [1n, 2n, 3n], known = vot
     for (let passed = 0; passed < ms; passed += 100) {
       clock.advance(100);
       replica.tick();
-      vouching.tick();
+      check.tick();
       for (let i = 0; i < 10; i++) await Promise.resolve();
     }
   };
-  return { replica, vouching, replies, asked, warnings, records, pass };
+  return { replica, check, replies, asked, warnings, records, pass };
 }
 
 describe('a starting member', () => {
   test('participates as soon as all peers have responded, and stops querying', async () => {
-    const { replica, vouching, replies, asked, pass } = setUp(2_000);
+    const { replica, check, replies, asked, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n));
-    vouching.start();
+    check.start();
     await pass(100);
     expect(replica.diskCheck.phase).toBe('collecting');
     replies.set(3n, reportOf(3n));
@@ -118,15 +118,15 @@ describe('a starting member', () => {
   });
 
   test('without peers participates immediately', () => {
-    const { replica, vouching, asked } = setUp(0, [1n]);
-    vouching.start();
+    const { replica, check, asked } = setUp(0, [1n]);
+    check.start();
     expect([replica.diskCheck.phase, asked]).toEqual(['done', []]);
   });
 
   test('waits for unreachable peers until the timeout, then uses the reports that it has', async () => {
-    const { replica, vouching, replies, warnings, pass } = setUp(2_000);
+    const { replica, check, replies, warnings, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n, { term: 7, last: { term: 7, index: 9 } }));
-    vouching.start();
+    check.start();
     await pass(1_900);
     expect(replica.diskCheck.isCollecting).toBe(true);
     await pass(200);
@@ -137,10 +137,10 @@ describe('a starting member', () => {
   });
 
   test('waits indefinitely with a timeout of 0, and logs which peers are missing', async () => {
-    const { replica, vouching, replies, warnings, pass } = setUp(0);
+    const { replica, check, replies, warnings, pass } = setUp(0);
     replies.set(2n, reportOf(2n));
     replies.set(3n, ETCD);
-    vouching.start();
+    check.start();
     await pass(60_000);
     expect(replica.diskCheck.isCollecting).toBe(true);
     expect(warnings[0]).toContain('waiting for a response from every peer');
@@ -150,17 +150,17 @@ describe('a starting member', () => {
   });
 
   test('does not wait for peers without support, such as etcd', async () => {
-    const { replica, vouching, replies, pass } = setUp(2_000);
+    const { replica, check, replies, pass } = setUp(2_000);
     for (const id of [2n, 3n]) replies.set(id, ETCD);
-    vouching.start();
+    check.start();
     await pass(100);
     expect(replica.diskCheck.isCollecting).toBe(false);
     expect(replica.status.term).toBe(2);
   });
 
   test('whose disk lists no peers waits for the other known members', async () => {
-    const { replica, vouching, replies, pass } = setUp(2_000, [1n], [1n, 2n]);
-    vouching.start();
+    const { replica, check, replies, pass } = setUp(2_000, [1n], [1n, 2n]);
+    check.start();
     await pass(500);
     expect(replica.diskCheck.isCollecting).toBe(true);
     replies.set(
@@ -173,20 +173,20 @@ describe('a starting member', () => {
   });
 
   test('queries members that it learns about from peers', async () => {
-    const { replica, vouching, replies, asked, pass } = setUp(2_000);
+    const { replica, check, replies, asked, pass } = setUp(2_000);
     const reply = reportOf(2n, { voters: [1n, 2n, 4n], appliedIndex: 8 });
     replies.set(2n, { ...reply, members: [memberOf(4n)] } as Reply); // a report
     replies.set(4n, reportOf(4n));
-    vouching.start();
+    check.start();
     await pass(200);
     expect(asked).toContain(4n);
     expect(replica.diskCheck.isCollecting).toBe(false);
   });
 
   test('whose disk lacks acknowledged entries waits for all peers, and logs the remedy', async () => {
-    const { replica, vouching, replies, warnings, pass } = setUp(2_000);
+    const { replica, check, replies, warnings, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n, { acknowledged: { term: 2, index: 9 } }));
-    vouching.start();
+    check.start();
     await pass(200);
     // A leader that steps down loses its record of acknowledgements.
     await pass(30_000);
@@ -199,9 +199,9 @@ describe('a starting member', () => {
   });
 
   test('that has lost state notices when the missing peer is removed', async () => {
-    const { replica, vouching, replies, records, pass } = setUp(2_000);
+    const { replica, check, replies, records, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n, { seen: { term: 2, index: 6 } }));
-    vouching.start();
+    check.start();
     await pass(30_000);
     expect(replica.diskCheck.isCollecting).toBe(true);
     expect(records).toEqual([expect.stringContaining('at term 2 and index 6')]);
@@ -211,10 +211,10 @@ describe('a starting member', () => {
   });
 
   test('that has lost state among etcd peers waits for a leader to show what it lacks', async () => {
-    const { replica, vouching, replies, pass } = setUp(2_000);
+    const { replica, check, replies, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n, { seen: { term: 2, index: 6 } }));
     replies.set(3n, ETCD);
-    vouching.start();
+    check.start();
     await pass(30_000);
     expect(replica.diskCheck.phase).toBe('catching-up');
     const append = { type: MessageType.MsgApp, from: 3n, to: 1n, term: 2, logTerm: 2, index: 5 };
@@ -231,23 +231,23 @@ describe('a starting member', () => {
     ['unreachable', undefined, false],
     ['not restored with it', { inability: 'foreign', reason: '' } as const, true],
   ])('that is alone stops leading for an unknown caller that is %s', async (_, reply, resumes) => {
-    const { replica, vouching, replies, pass } = setUp(2_000, [1n], [1n]);
-    vouching.start();
+    const { replica, check, replies, pass } = setUp(2_000, [1n], [1n]);
+    check.start();
     await pass(100);
     replica.startWrite();
     replica.finishWrite();
     expect(replica.isLeader).toBe(true);
     if (reply !== undefined) replies.set(2n, reply);
-    vouching.onCaller(2n, ['http://m2']);
+    check.onCaller(2n, ['http://m2']);
     expect(replica.isLeader).toBe(false);
     await pass(30_000);
     expect(replica.diskCheck.phase === 'done').toBe(resumes);
   });
 
   test('stops querying when it is stopped', async () => {
-    const { vouching, asked, pass } = setUp(2_000);
-    vouching.start();
-    await vouching.stop();
+    const { check, asked, pass } = setUp(2_000);
+    check.start();
+    await check.stop();
     const count = asked.length;
     await pass(5_000);
     expect(asked).toHaveLength(count);
@@ -258,10 +258,10 @@ describe('a member whose log may lack acknowledged entries', () => {
   const ahead = { last: { term: 2, index: 9 } };
 
   test('learns when no peer has those entries any more', async () => {
-    const { replica, vouching, replies, pass } = setUp(2_000);
+    const { replica, check, replies, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n, ahead));
     replies.set(3n, reportOf(3n));
-    vouching.start();
+    check.start();
     await pass(100);
     expect(replica.diskCheck.phase).toBe('catching-up');
     await pass(20_000);
@@ -277,10 +277,10 @@ describe('a member whose log may lack acknowledged entries', () => {
   ])(
     'waits for an unreachable peer that has them: $outcome with timeout $timeoutMs',
     async ({ timeoutMs, outcome }) => {
-      const { replica, vouching, replies, pass } = setUp(timeoutMs);
+      const { replica, check, replies, pass } = setUp(timeoutMs);
       replies.set(2n, reportOf(2n, ahead));
       replies.set(3n, reportOf(3n));
-      vouching.start();
+      check.start();
       await pass(100);
       replies.delete(2n);
       await pass(2_500);
@@ -291,10 +291,10 @@ describe('a member whose log may lack acknowledged entries', () => {
   );
 
   test('keeps waiting while there is a leader, which may send them', async () => {
-    const { replica, vouching, replies, pass } = setUp(2_000);
+    const { replica, check, replies, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n, ahead));
     replies.set(3n, reportOf(3n));
-    vouching.start();
+    check.start();
     await pass(100);
     const heartbeat = { type: MessageType.MsgHeartbeat, from: 3n, to: 1n, term: 2 };
     replies.clear();
@@ -311,10 +311,10 @@ describe('a member whose log may lack acknowledged entries', () => {
   ])(
     'is $outcome if their holder cannot be elected, and has committed up to $commitIndex',
     async ({ commitIndex, outcome }) => {
-      const { replica, vouching, replies, pass } = setUp(2_000);
+      const { replica, check, replies, pass } = setUp(2_000);
       replies.set(2n, reportOf(2n, { ...ahead, commitIndex, isElectable: false }));
       replies.set(3n, reportOf(3n));
-      vouching.start();
+      check.start();
       await pass(3_500);
       expect(replica.diskCheck.phase).toBe(outcome);
     },

@@ -31,8 +31,29 @@ const WAY_OUT =
 
 export type Reply = PeerReportResponse | { readonly inability: Inability; readonly reason: string };
 
+export type CheckState = Pick<
+  Replica['diskCheck'],
+  | 'phase'
+  | 'isCollecting'
+  | 'isSettled'
+  | 'isIndefinite'
+  | 'loss'
+  | 'isLossRecorded'
+  | 'awaitedIndex'
+  | 'missingPeers'
+>;
+
+interface CheckedReplica extends Pick<
+  Replica,
+  'leader' | 'calledBy' | 'peerCannotReport' | 'receiveReport' | 'lossRecorded'
+> {
+  readonly diskCheck: CheckState;
+  readonly status: { readonly id: MemberId };
+  readonly log: { readonly lastIndex: number };
+}
+
 export interface StaleDiskCheckDeps {
-  readonly replica: Replica;
+  readonly replica: CheckedReplica;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly electionTimeoutMs: number;

@@ -127,6 +127,7 @@ const REPAIRS: Row[] = [
   ['nor a pod without any status', ['blank', '', ''], pending, 'down 0'],
   ['but it gets no template that has failed', ['crashed', '', ''], failed, 'await-trial'],
   ['unless no member serves', ['crashed', 'crashed', 'crashed'], failed, 'down 0'],
+  ['even if the first has no pod', ['gone', 'crashed', 'crashed'], failed, 'down 1'],
   ['a restart keeps its template until a proof', ['restarting', '', ''], pending, 'await-trial'],
   ['and then does not wait for other members', ['restarting', '', ''], proving, 'down 0'],
   ['without a quorum, broken pods are replaced', ['', 'new crashed', 'crashed'], {}, 'down 2'],

@@ -78,7 +78,7 @@ export function judge(input: ProofInput): Judgement {
     return { proof: { kind: 'suspect', ...failure }, records: { proof } };
   }
   const hasProof = findings.some(({ isProven }) => isProven);
-  const open = findings.find(({ isProven, isInDoubt }) => isInDoubt || !(hasProof || isProven));
+  const open = findings.find(({ isInDoubt }) => isInDoubt || !hasProof);
   if (open === undefined) return { proof: PASSED, records };
   const until = `${open.member} has proven the new template`;
   return { proof: { kind: 'pending', until, cause: open.cause }, records };
