@@ -8,7 +8,7 @@ test("the user's edits are kept only for the same installation and settings", as
   using scratch = mkdtempDisposableSync(join(tmpdir(), 'values-'));
   const path = join(scratch.path, 'db-values.yaml');
   const write = (namespace: string, values: string) =>
-    writeValues({ name: 'db', directory: scratch.path, kubectl: { namespace } } as never, values);
+    writeValues({ name: 'db', directory: scratch.path, kubectl: { namespace } }, values);
   await write('staging', 'members: 1\n');
   await expect(write('production', 'members: 3\n')).rejects.toThrow('of db in namespace staging');
   await write('staging', 'members: 3\n');

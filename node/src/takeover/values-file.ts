@@ -7,19 +7,23 @@ import { readTextFile } from '../platform/user-files.ts';
 import { Problem } from '../terminal/problem.ts';
 import type { Takeover } from './context.ts';
 
+interface Place extends Pick<Takeover, 'name' | 'directory'> {
+  readonly kubectl: Pick<Takeover['kubectl'], 'namespace'>;
+}
+
 const HEADER =
   /^# For StatefulSet (\S+) in namespace (\S+), with the settings (\w+)\. Keep this line\.\r?\n/;
 
 const fingerprintOf = (values: string): string => hash('sha256', values).slice(0, 12);
 
-export const valuesPath = ({ name, directory }: Takeover): string =>
+export const valuesPath = ({ name, directory }: Place): string =>
   join(directory, `${name}-values.yaml`);
 
 /**
  * Keeps a file that was generated from the same settings, with the user's edits.
  * @throws Problem if the file is that of another installation, or has edits of outdated values
  */
-export async function writeValues(takeover: Takeover, values: string): Promise<void> {
+export async function writeValues(takeover: Place, values: string): Promise<void> {
   const { name, kubectl, directory } = takeover;
   const path = valuesPath(takeover);
   const fingerprint = fingerprintOf(values);

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { realClock } from '../../platform/index.ts';
 import { TestLog } from '../testing/archives.ts';
 import { MemoryDestination } from '../testing/memory-destination.ts';
-import type { ArchiveContext } from './context.ts';
 import { LogStream } from './log-stream.ts';
 
 test('a burst of more than a segment after an idle timestamp is uploaded', async () => {
@@ -18,7 +17,7 @@ test('a burst of more than a segment after an idle timestamp is uploaded', async
     destination: new MemoryDestination(),
     key: () => Promise.resolve(undefined),
     source: { read },
-  } as unknown as ArchiveContext;
+  };
 
   const stream = new LogStream(context, '0001-00000000', tail, () => {});
   for (let steps = 0; steps < 5; steps++) await stream.step();

@@ -11,6 +11,10 @@ import { Intervals } from './pauses.ts';
 import { compressEntries, describeEntries, pointOf, writeSegment } from './segment.ts';
 import type { Segment } from './timeline.ts';
 
+interface StreamContext extends Pick<ArchiveContext, 'clock' | 'destination' | 'key'> {
+  readonly source: Pick<ArchiveContext['source'], 'read'>;
+}
+
 const SEGMENT_BYTES = threshold(8 * 1024 ** 2);
 /**
  * So much log without a timestamp entry was written while archiving was off. A new base backup is
@@ -35,7 +39,7 @@ export class LogStream {
   tail: Point;
   /** Upload at least up to this index, even if there are no writes. */
   wantedIndex = 0;
-  private readonly context: ArchiveContext;
+  private readonly context: StreamContext;
   private readonly timeline: string;
   private readonly onSegment: (segment: Segment) => void;
   /** Entries that were read but not uploaded. The first is the entry at `tail`. */
@@ -44,7 +48,7 @@ export class LogStream {
   private unacknowledged: Point | undefined;
 
   constructor(
-    context: ArchiveContext,
+    context: StreamContext,
     timeline: string,
     tail: Point,
     onSegment: (segment: Segment) => void,

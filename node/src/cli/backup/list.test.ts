@@ -1,5 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { VERIFIED, manifestAt } from '../../backup/testing/manifests.ts';
+import { parseLine } from '../../terminal/flags.ts';
+import { WRITE_OUT } from '../../terminal/output.ts';
 import { stateRows } from '../restore/point-text.ts';
 import { coverageText, printBackups } from './list.ts';
 
@@ -11,7 +13,7 @@ const unverified = manifestAt('2026-01-01T00:00:00Z');
 
 function printed(format: string, backups = [verified, unverified]): string {
   using write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  printBackups({ choice: () => format } as never, backups);
+  printBackups(parseLine(['--write-out', format], [WRITE_OUT]).flags, backups);
   return write.mock.calls.map(([text]) => text).join('');
 }
 

@@ -23,7 +23,7 @@ async function put(...failing: number[]) {
     if (failing.includes(++writes)) throw new Error('ENOSPC');
   };
   const add = (line: string) => lines.push(/"stage":"\w+"|"code":"\w+"/.exec(line)![0]) > 0;
-  records.writeTo({ add, settled, lastSeq: 1 } as never);
+  records.writeTo({ add, settled, lastSeq: 1 });
   const method = unary(KVService.put, () => {
     lines.push('done');
     return PutResponse.create();

@@ -42,7 +42,7 @@ function setUp({ rules = [{ level: 'metadata' }] as AuditRule[], isBlocking = fa
       if (isFull) throw new Error('ENOSPC');
     },
     lastSeq: 7,
-  } as never);
+  });
   const membership = new Membership({ clusterId: 9n, localId: 1n, maxLearners: 1, logger });
   membership.recover(new MemoryBackend());
   for (const one of [member(1n, 'm1'), member(0xabn, 'm2')]) membership.add(one);

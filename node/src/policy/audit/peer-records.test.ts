@@ -24,7 +24,7 @@ async function post(path: string, writer: object, isBlocking: boolean, serve = e
   const lines: string[] = [];
   const records = new Records({ clock: realClock, member: 'm1', start: 'x', isBlocking });
   const add = (line: string) => lines.push(line) > 0;
-  records.writeTo({ add, lastSeq: 7, ...writer } as never);
+  records.writeTo({ add, settled: async () => {}, lastSeq: 7, ...writer });
   const policy = new Policy({ rules: [{ level: 'metadata' }] });
   const routes = recordedRoutes({ [path]: serve }, records, () => policy);
   const server = createServer((request, response) => routes[path]?.(request, response));

@@ -6,6 +6,8 @@ import { quoted } from './texts.ts';
 import type { AuditWriter } from './writer.ts';
 import type { AuditRecord } from './chain.ts';
 
+type RecordWriter = Pick<AuditWriter, 'add' | 'lastSeq' | 'settled'>;
+
 export interface RecordsOptions {
   readonly clock: Clock;
   readonly member: string;
@@ -24,7 +26,7 @@ export class Records {
   /** The cached time and member fields, and the monotonic time that they were built for. */
   private beginning = new Fragment('');
   private beginningMs = -Infinity;
-  private writer: AuditWriter | undefined;
+  private writer: RecordWriter | undefined;
 
   constructor({ clock, member, start, isBlocking }: RecordsOptions) {
     this.clock = clock;
@@ -33,7 +35,7 @@ export class Records {
     this.start = new Fragment(`${start}-`);
   }
 
-  writeTo(writer: AuditWriter): void {
+  writeTo(writer: RecordWriter): void {
     this.writer = writer;
   }
 

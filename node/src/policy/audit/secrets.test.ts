@@ -32,7 +32,11 @@ function recorded(
 ): string {
   const lines: string[] = [];
   const records = new Records({ clock: realClock, member: 'm1', start: 'x', isBlocking: false });
-  records.writeTo({ add: (line: string) => lines.push(line) > 0, lastSeq: 1 } as never);
+  records.writeTo({
+    add: (line: string) => lines.push(line) > 0,
+    settled: async () => {},
+    lastSeq: 1,
+  });
   const known = methodOf({ kind: 'unary', path: method.path, method } as Registration);
   const of = new MethodRecords(known, records);
   const call: CallContext = new FakeCall({ token: TOKEN, authorization: TOKEN }, 'cn');

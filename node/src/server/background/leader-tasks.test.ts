@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { SILENT_LOGGER } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
-import type { Member } from '../member/member.ts';
 import { LeaderTasks } from './leader-tasks.ts';
 
 const DOWN = undefined;
+const UNNAMED = { name: '', clientUrls: [], isLearner: false };
 
 test.each([
   { from: undefined, peers: ['3.7.1', '3.6.8'], to: '3.6.0' },
@@ -26,17 +26,20 @@ test.each([
     logger: SILENT_LOGGER,
     isLeader: true,
     localId: 9n,
-    state: { stepDown: {} },
+    state: { stepDown: { current: undefined } },
+    replica: { canPropose: false },
+    timekeeper: { poll: async () => {} },
+    caughtUp: async () => {},
     proposer: { isSuspended: true },
     membership: {
       clusterVersion: from,
       downgrade: { enabled: downgradeTo !== '', targetVersion: downgradeTo },
-      list: () => [0n, 1n, 9n].map((id) => ({ id, peerUrls: [String(id)] })),
+      list: () => [0n, 1n, 9n].map((id) => ({ ...UNNAMED, id, peerUrls: [String(id)] })),
     },
     onFirstCommit: () => {},
     propose: async (request: Partial<InternalRaftRequest>) =>
       proposed.add(request.clusterVersionSet?.ver),
-  } as unknown as Member; // only these fields are used
+  };
   new LeaderTasks(member, async ([url]) => peers[Number(url)]).start();
   await clock.run(8000, 1000);
   expect([...proposed]).toEqual(to === undefined ? [] : [to]);

@@ -13,6 +13,20 @@ import type { Member } from '../member/member.ts';
 import { MIN_CLUSTER_VERSION } from '../../server-flags/index.ts';
 import { localVersion } from '../migration/member-version.ts';
 
+interface LeadingMember extends Pick<
+  Member,
+  'logger' | 'isLeader' | 'localId' | 'onFirstCommit' | 'caughtUp'
+> {
+  readonly world: Pick<Member['world'], 'clock'>;
+  readonly config: Pick<Member['config'], 'keepClusterVersion'>;
+  readonly state: { readonly stepDown: Pick<Member['state']['stepDown'], 'current'> };
+  readonly replica: Pick<Member['replica'], 'canPropose'>;
+  readonly proposer: Pick<Member['proposer'], 'isSuspended'>;
+  readonly timekeeper: Pick<Member['timekeeper'], 'poll'>;
+  readonly membership: Pick<Member['membership'], 'clusterVersion' | 'downgrade' | 'list'>;
+  propose(request: Parameters<Member['propose']>[0]): Promise<unknown>;
+}
+
 const VERSION_INTERVAL_MS = 4_000;
 
 /**
@@ -22,13 +36,13 @@ const VERSION_INTERVAL_MS = 4_000;
 export type VersionProbe = (peerUrls: readonly string[]) => Promise<string | undefined>;
 
 export class LeaderTasks {
-  private readonly member: Member;
+  private readonly member: LeadingMember;
   private readonly probe: VersionProbe;
   private readonly logger: Logger;
   private readonly timers = new Map<unknown, Timer>();
   private stopped = false;
 
-  constructor(member: Member, probe: VersionProbe) {
+  constructor(member: LeadingMember, probe: VersionProbe) {
     this.member = member;
     this.probe = probe;
     this.logger = member.logger;

@@ -4,12 +4,11 @@ import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { NotPrimaryError } from '../../lease/index.ts';
 import { LeaseTimeToLiveResponse } from '../../wire/gen/rpc.ts';
 import { LeaseForwarder } from './lease-forwarder.ts';
-import type { Member } from '../member/member.ts';
-import type { PeerCalls } from './peer-calls.ts';
 
 const TIMEOUT_MS = 7_000;
 const THIS = 1n;
 const OTHER = 2n;
+const PEER = { id: OTHER, name: 'm2', peerUrls: [], clientUrls: [], isLearner: false };
 const CALLER = { remoteAddress: '10.0.0.1:4000', onCancel: () => () => {} };
 
 /** A member whose leases and leader responses the test controls. */
@@ -31,10 +30,10 @@ function setUp() {
     get leader() {
       return is.leader;
     },
-    membership: { get: (id: bigint) => (id === OTHER ? { id } : undefined) },
+    membership: { get: (id: bigint) => (id === OTHER ? PEER : undefined) },
     onFirstCommit() {},
     linearizableRead: async () => void happened.push('read index'),
-    leases: { mustFind: () => ({ sortedKeys: () => [happened.at(-1)] }) },
+    leases: { mustFind: () => ({ sortedKeys: () => happened.slice(-1) }) },
     caughtUp: async () => void happened.push('caught up'),
     timekeeper: {
       renew: async () => is.renew(),
@@ -52,8 +51,7 @@ function setUp() {
     leaseTimeToLive: async (_: unknown, id: bigint) =>
       LeaseTimeToLiveResponse.create({ ttl: 6, grantedTtl: 12, id }),
   };
-  // The forwarder uses only these fields.
-  const leases = new LeaseForwarder(member as unknown as Member, calls as unknown as PeerCalls);
+  const leases = new LeaseForwarder(member, calls);
   const told = (result: unknown) => {
     const outcome: { value: unknown } = { value: 'waiting' };
     Promise.resolve(result).then(

@@ -13,19 +13,31 @@ import type { Member } from '../member/member.ts';
 import type { PeerCalls } from './peer-calls.ts';
 import { Renewals } from './renewals.ts';
 
+type LeaseCalls = Pick<PeerCalls, 'renewLease' | 'renewLeases' | 'leaseTimeToLive'>;
+
+interface ForwardingMember extends Pick<
+  Member,
+  'requestTimeoutMs' | 'isLeader' | 'leader' | 'onFirstCommit' | 'linearizableRead' | 'caughtUp'
+> {
+  readonly world: Pick<Member['world'], 'clock'>;
+  readonly membership: Pick<Member['membership'], 'get'>;
+  readonly timekeeper: Pick<Member['timekeeper'], 'renew' | 'renewNow' | 'timeLeft'>;
+  readonly leases: { mustFind(id: LeaseId): { sortedKeys(): LeaseTimes['keys'] } };
+}
+
 const RETRY_MS = 50;
 /** Half of the connections to the leader. Renewals and the member's own requests need the rest. */
 const MAX_FORWARDED_QUERIES = 32;
 
 export class LeaseForwarder {
-  private readonly member: Member;
-  private readonly calls: PeerCalls;
+  private readonly member: ForwardingMember;
+  private readonly calls: LeaseCalls;
   private readonly renewals: Renewals;
   private readonly queries = new FairQueue(MAX_FORWARDED_QUERIES);
   /** Rejects the requests that wait for the leader. Undefined until a term has had one. */
   private forwarded: Set<(error: Error) => void> | undefined;
 
-  constructor(member: Member, calls: PeerCalls) {
+  constructor(member: ForwardingMember, calls: LeaseCalls) {
     this.member = member;
     this.calls = calls;
     this.renewals = new Renewals(calls, member.world.clock);

@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { EtcdError, SILENT_LOGGER } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import type { TlsPolicy } from '../../server-flags/tls-policy.ts';
-import type { Member } from '../member/member.ts';
+import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import { OwnUrls, advertisedUrls } from './own-urls.ts';
 import type { LiveTls } from '../../tls/tls-policy.ts';
 import { buildConfig } from '../../server-flags/build-config.ts';
@@ -51,13 +51,11 @@ beforeEach(() => {
     membership: { get: () => own, list: () => (own ? [own] : []) },
     updateMember: (id: bigint, peerUrls: readonly string[]) =>
       apply(`update ${id} ${peerUrls.join()}`, { peerUrls }),
-    propose: (request: {
-      clusterMemberAttrSet: { memberAttributes: { clientUrls: string[] } };
-    }) => {
-      const { clientUrls } = request.clusterMemberAttrSet.memberAttributes;
+    propose: ({ clusterMemberAttrSet }: Partial<InternalRaftRequest>) => {
+      const { clientUrls } = clusterMemberAttrSet!.memberAttributes!;
       return apply(`publish ${clientUrls.join()}`, { clientUrls });
     },
-  } as unknown as Member; // only these fields are used
+  };
   urls = new OwnUrls(member, {
     get current() {
       return policy;

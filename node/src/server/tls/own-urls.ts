@@ -1,6 +1,14 @@
 // Keeps this member's advertised URLs in line with the TLS policy. Peer URLs change through a
 // member update, and client URLs by publishing them. The member ID does not change.
-import { waitAtMost, backoffDelayMs, formatId, pause } from '../../base/index.ts';
+import type { ClusterMember } from '../../apply/index.ts';
+import {
+  waitAtMost,
+  backoffDelayMs,
+  formatId,
+  pause,
+  type Clock,
+  type MemberId,
+} from '../../base/index.ts';
 import { withScheme } from '../../server-flags/tls-policy.ts';
 import { Attributes, ClusterMemberAttrSetRequest } from '../../wire/gen/membership.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
@@ -31,9 +39,21 @@ export function advertisedUrls(config: ServerConfig, live: LiveTls | undefined):
   return { peer: follow(config.advertisePeerUrls), client: follow(config.advertiseClientUrls) };
 }
 
+interface AdvertisingMember extends Pick<Member, 'config' | 'localId' | 'logger'> {
+  readonly world: { readonly clock: Clock };
+  readonly membership: {
+    get(id: MemberId): Advertised | undefined;
+    list(): readonly Advertised[];
+  };
+  updateMember(...args: Parameters<Member['updateMember']>): Promise<unknown>;
+  propose(request: ReturnType<typeof attributesOf>): Promise<unknown>;
+}
+
+type Advertised = Pick<ClusterMember, 'id' | 'peerUrls' | 'clientUrls'>;
+
 /** Builds the request that publishes a member's name and client URLs. */
 export function attributesOf(
-  member: Member,
+  member: Pick<Member, 'config' | 'localId'>,
   clientUrls: readonly string[],
 ): Partial<InternalRaftRequest> {
   const memberAttributes = Attributes.create({
@@ -49,12 +69,12 @@ export function attributesOf(
 }
 
 export class OwnUrls {
-  private readonly member: Member;
+  private readonly member: AdvertisingMember;
   private readonly live: LiveTls;
   private running = false;
   private stopped = false;
 
-  constructor(member: Member, live: LiveTls) {
+  constructor(member: AdvertisingMember, live: LiveTls) {
     this.member = member;
     this.live = live;
   }
