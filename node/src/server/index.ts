@@ -27,7 +27,7 @@ export { forceNewClusterOffline } from './data-dir/restart.ts';
 export { stateReport } from './states/report.ts';
 export { tlsReport } from './tls/tls-report.ts';
 export { findData } from './data-dir/found-data.ts';
-export { plannedCluster, type BootstrapPlan } from './data-dir/bootstrap-plan.ts';
+export { plannedCluster, type BootstrapPlan } from '../member-data/bootstrap-plan.ts';
 export { Failover } from './ports/failover.ts';
 export { newRouter } from './peer-api/routing.ts';
 export { LeaseForwarder } from './peer-api/lease-forwarder.ts';
@@ -39,15 +39,19 @@ export { peerEndpoints } from './peer-api/peer-endpoints.ts';
 export { PeerCalls } from './peer-api/peer-calls.ts';
 export type { PeerRequester } from '../peer/index.ts';
 export { dataPaths, type DataPaths } from '../server-flags/index.ts';
-export { assertMovable } from './restore/movable.ts';
-export { SnapshotError, placeSnapshot, type SnapshotStream } from './restore/place-snapshot.ts';
+export { assertMovable } from '../member-data/movable.ts';
+export {
+  SnapshotError,
+  placeSnapshot,
+  type SnapshotStream,
+} from '../member-data/place-snapshot.ts';
 export {
   commitStaged,
   dropStaged,
   finishRestore,
   stageRestore,
   stagedRestore,
-} from './restore/staging.ts';
+} from '../member-data/staging.ts';
 export {
   markSuperseded,
   oldDirectories,
@@ -57,16 +61,21 @@ export {
   siblingPaths,
   writeGeneration,
   writeAtomically,
-} from './restore/siblings.ts';
-export { Replay, type ReplayLimit } from './restore/replay.ts';
+} from '../member-data/siblings.ts';
+export { Replay, type ReplayLimit } from '../member-data/replay.ts';
 export {
   replaceMembers,
   writeInitialLog,
   writeRestoredMember,
   type RestoreWorld,
-} from './restore/restored-member.ts';
-export { formerMembers, membersOfData } from './restore/former-members.ts';
-export { installationOf, keepEpoch, promotionIn, setPromotion } from './restore/promotion-mark.ts';
+} from '../member-data/restored-member.ts';
+export { formerMembers, membersOfData } from '../member-data/former-members.ts';
+export {
+  installationOf,
+  keepEpoch,
+  promotionIn,
+  setPromotion,
+} from '../member-data/promotion-mark.ts';
 export { stepDownAsSuperseded } from './archive/step-down.ts';
 export { StandbyPort } from './states/standby-port.ts';
 export { checkConfig } from './check-config.ts';

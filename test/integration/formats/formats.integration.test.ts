@@ -10,7 +10,7 @@ import { freePortRange } from '../../../node/src/platform/testing/ports.ts';
 import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { dataPaths } from '../../../node/src/server-flags/index.ts';
-import { interruptedJoin } from '../../../node/src/server/data-dir/joined-file.ts';
+import { interruptedJoin } from '../../../node/src/member-data/joined-file.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { dump, restorable } from './content.ts';

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import type { Member } from '../../client/index.ts';
 import { readNodeRecord, type NodeFiles, type NodeRecord } from '../../kubeadm/node-files.ts';
 import { RealDisk } from '../../platform/real-disk.ts';
-import { writeAtomically } from '../../server/restore/siblings.ts';
+import { writeAtomically } from '../../member-data/siblings.ts';
 
 export async function recordMembers(files: NodeFiles, members: readonly Member[], ownId: bigint) {
   const known = readNodeRecord(files)?.peers ?? [];

@@ -14,7 +14,7 @@ import { EtcdError, type Timer } from '../../base/index.ts';
 import type { ArchiveReportRequest } from '../../wire/gen/archive.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
-import { installationOf } from '../restore/promotion-mark.ts';
+import { installationOf } from '../../member-data/promotion-mark.ts';
 import { BINNACLE_VERSION } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 import { LogRetention } from '../background/log-retention.ts';

@@ -4,7 +4,7 @@ import { formatId } from '../../base/index.ts';
 import { registerGauge } from '../../diagnostics/index.ts';
 import type { Archiving, ArchivingStatus } from './archiving.ts';
 import type { Member } from '../member/member.ts';
-import { promotionIn } from '../restore/promotion-mark.ts';
+import { promotionIn } from '../../member-data/promotion-mark.ts';
 
 export function registerRoleMetrics(registry: Registry, member: Member): void {
   const { state } = member;

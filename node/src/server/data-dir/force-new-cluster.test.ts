@@ -14,7 +14,7 @@ import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import { ConfChange, Entry, EntryType } from '../../wire/gen/raft.ts';
 import { PutRequest } from '../../wire/gen/rpc.ts';
 import { confChangeOf } from '../member/member-change.ts';
-import { prepareDatabase } from '../member/new-database.ts';
+import { prepareDatabase } from '../../member-data/new-database.ts';
 import { forceNewClusterOffline, restart } from './restart.ts';
 
 const logger = SILENT_LOGGER;

@@ -13,10 +13,10 @@ import type { Accounts } from '../../wire/gen/archive.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { EntryType, Snapshot } from '../../wire/gen/raft.ts';
 import { replayChange } from '../member/change-members.ts';
-import { Replay } from '../restore/replay.ts';
-import type { RestoreWorld } from '../restore/restored-member.ts';
+import { Replay } from '../../member-data/replay.ts';
+import type { RestoreWorld } from '../../member-data/restored-member.ts';
 import { declareCluster } from './declaration.ts';
-import { forgetJoined } from './joined-file.ts';
+import { forgetJoined } from '../../member-data/joined-file.ts';
 
 /** Is in the database from the decision until the log matches it. */
 const UNFINISHED_KEY = utf8FromText('binnacleForced');

@@ -13,9 +13,14 @@ import {
 import type { Bootstrapped } from '../member/member-deps.ts';
 import { readLostState, saveLostState } from '../../integrity/index.ts';
 import { findData } from './found-data.ts';
-import { planNewCluster, planJoin, planResumedJoin, type BootstrapPlan } from './bootstrap-plan.ts';
+import {
+  planNewCluster,
+  planJoin,
+  planResumedJoin,
+  type BootstrapPlan,
+} from '../../member-data/bootstrap-plan.ts';
 import { rejectMisplacedData } from './misplaced-data.ts';
-import { forgetJoined, interruptedJoin, saveJoined } from './joined-file.ts';
+import { forgetJoined, interruptedJoin, saveJoined } from '../../member-data/joined-file.ts';
 import { firstStartState } from './start-state.ts';
 import { restart } from './restart.ts';
 import { openStores, walOptions, type BootstrapOptions } from './stores.ts';

@@ -26,12 +26,12 @@ import {
   isUnfinished,
   type KnownProgress,
 } from './force-new-cluster.ts';
-import { forgetJoined, readJoined } from './joined-file.ts';
+import { forgetJoined, readJoined } from '../../member-data/joined-file.ts';
 import { restartState, type StartState } from './start-state.ts';
 import { saveMissingSnapshotFile } from '../migration/snapshot-file.ts';
 import { adoptV2Store } from '../migration/v2-store.ts';
 import { openStores, walOptions, type OpenOptions } from './stores.ts';
-import { discardCheckpointWithoutMarker } from '../restore/promotion-mark.ts';
+import { discardCheckpointWithoutMarker } from '../../member-data/promotion-mark.ts';
 import { FIRST_ELECTED_TERM, type EntryId } from '../../raft/index.ts';
 
 type Found = Awaited<ReturnType<typeof inspect>>;

@@ -5,7 +5,7 @@ import { Membership, type ClusterMember, ConsistentIndex } from '../../apply/ind
 import { Backend, BackendTimes, CheckpointTotals, SnapshotFiles } from '../../storage/index.ts';
 import type { DataPaths, ServerConfig } from '../../server-flags/index.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
-import type { BootstrapPlan, PeerGet } from './bootstrap-plan.ts';
+import type { BootstrapPlan, PeerGet } from '../../member-data/bootstrap-plan.ts';
 
 /** A smaller database is read in about a second, even from a slow volume. */
 export const CHECKPOINT_FROM_BYTES = threshold(128 * 1024 * 1024);

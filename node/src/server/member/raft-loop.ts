@@ -5,7 +5,7 @@ import type { HistoryCheck, PeerPositions, StaleDiskCheck } from '../../integrit
 import { LeaseClock, type Timekeeper } from '../../lease/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import { MessageType, type Message } from '../../wire/gen/raft.ts';
-import { forgetJoined } from '../data-dir/joined-file.ts';
+import { forgetJoined } from '../../member-data/joined-file.ts';
 import type { DiskMonitor } from './disk-monitor.ts';
 import type { LeaderWatch } from './leader-watch.ts';
 import type { Leadership } from './leadership.ts';

@@ -15,10 +15,15 @@ import {
 import { Accounts } from '../../wire/gen/archive.ts';
 import { encode } from '../../wire/index.ts';
 import { PEER_ROUTES } from '../../wire/peer-routes.ts';
-import { SnapshotError } from './place-snapshot.ts';
-import { readGeneration } from './siblings.ts';
+import { SnapshotError } from '../../member-data/place-snapshot.ts';
+import { readGeneration } from '../../member-data/siblings.ts';
 import { WriteHold } from './write-hold.ts';
-import { commitStaged, dropStaged, stageRestore, stagedRestore } from './staging.ts';
+import {
+  commitStaged,
+  dropStaged,
+  stageRestore,
+  stagedRestore,
+} from '../../member-data/staging.ts';
 
 /** The header that identifies the restore. */
 const HOLDER = 'x-binnacle-holder';

@@ -57,7 +57,7 @@ export const archiveMutants: readonly Mutant[] = [
     ...common,
     name: 'replay-skips-revocations',
     bug: 'A restore does not replay lease revocations.',
-    file: 'server/restore/replay.ts',
+    file: 'member-data/replay.ts',
     find: 'this.applier.apply(request, false);',
     replace: 'if (request.leaseRevoke === undefined) this.applier.apply(request, false);',
   },

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { utf8FromText, type PromotionMark } from '../../base/index.ts';
-import { MemoryDisk } from '../../base/testing/memory-disk.ts';
-import { writeMarker } from '../../storage/index.ts';
-import { CHECKPOINT, openStore } from '../../storage/mvcc/testing/checkpointed-store.ts';
+import { utf8FromText, type PromotionMark } from '../base/index.ts';
+import { MemoryDisk } from '../base/testing/memory-disk.ts';
+import { writeMarker } from '../storage/index.ts';
+import { CHECKPOINT, openStore } from '../storage/mvcc/testing/checkpointed-store.ts';
 import {
   discardCheckpointWithoutMarker,
   installationOf,

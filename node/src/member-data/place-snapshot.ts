@@ -1,7 +1,7 @@
 // Streams a snapshot into a database file and verifies its trailing SHA-256.
-import { writeStream, type World } from '../../base/index.ts';
-import { DIGEST_BYTES, DigestedStream } from '../../platform/index.ts';
-import { checkFile } from '../../storage/index.ts';
+import { writeStream, type World } from '../base/index.ts';
+import { DIGEST_BYTES, DigestedStream } from '../platform/index.ts';
+import { checkFile } from '../storage/index.ts';
 
 /** The snapshot is corrupt or incomplete. */
 export class SnapshotError extends Error {

@@ -1,7 +1,7 @@
 // Lets a replay stop directly before the next revision. Only applying a request shows whether it
 // writes: it may be denied, take a transaction's other branch, or delete nothing. So it is applied
 // to views that interrupt it before its first write.
-import type { ApplierDeps, Store, WriteView } from '../../apply/index.ts';
+import type { ApplierDeps, Store, WriteView } from '../apply/index.ts';
 
 /** Thrown by `Applier.apply` before anything has changed. */
 export class NextRevision extends Error {}

@@ -6,8 +6,8 @@
 //
 // Nothing next to a mount point is on its volume, so there the files are stored next to `member`.
 import { basename, dirname, join, resolve } from 'node:path';
-import { ifMissing, textFromUtf8, utf8FromText, type Disk } from '../../base/index.ts';
-import { readSmallFile, writeSmallFile } from '../../integrity/history/small-file.ts';
+import { ifMissing, textFromUtf8, utf8FromText, type Disk } from '../base/index.ts';
+import { readSmallFile, writeSmallFile } from '../integrity/history/small-file.ts';
 
 export interface SiblingPaths {
   /** The parent directory of all these paths. */

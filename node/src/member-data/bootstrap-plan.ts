@@ -1,13 +1,7 @@
 // Determines the initial members for a member without a log, whether it bootstraps a new cluster or
 // joins one.
-import {
-  formatId,
-  messageOf,
-  type ClusterId,
-  type Logger,
-  type MemberId,
-} from '../../base/index.ts';
-import { membersFromJson, type ClusterMember } from '../../apply/index.ts';
+import { formatId, messageOf, type ClusterId, type Logger, type MemberId } from '../base/index.ts';
+import { membersFromJson, type ClusterMember } from '../apply/index.ts';
 import {
   ConfigError,
   areSameUrls,
@@ -18,9 +12,9 @@ import {
   resolveToSameUrls,
   type FindAddress,
   type ServerConfig,
-} from '../../server-flags/index.ts';
-import { PEER_ROUTES } from '../../wire/peer-routes.ts';
-import type { Route } from '../../wire/route.ts';
+} from '../server-flags/index.ts';
+import { PEER_ROUTES } from '../wire/peer-routes.ts';
+import type { Route } from '../wire/route.ts';
 import type { Joined } from './joined-file.ts';
 
 /**

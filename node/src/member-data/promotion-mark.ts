@@ -5,8 +5,8 @@ import {
   utf8FromText,
   type Installation,
   type PromotionMark,
-} from '../../base/index.ts';
-import type { Backend, Bucket } from '../../storage/index.ts';
+} from '../base/index.ts';
+import type { Backend, Bucket } from '../storage/index.ts';
 
 const KEY = utf8FromText('binnaclePromotion');
 /** The ID of the promotion whose revision marker is known to be in the index checkpoint. */

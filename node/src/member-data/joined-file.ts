@@ -1,9 +1,9 @@
 // `member/joined` holds the member list that a member joined, from before its log is created until
 // the log has caught up. In between, the log and the database have only an earlier list, or none.
-import { jsonFromMembers, membersFromJson, type ClusterMember } from '../../apply/index.ts';
-import { messageOf, type Disk } from '../../base/index.ts';
-import { OwnedFile, ownerOf, removeFile, type Owner } from '../../integrity/index.ts';
-import { ConfigError, type DataPaths } from '../../server-flags/index.ts';
+import { jsonFromMembers, membersFromJson, type ClusterMember } from '../apply/index.ts';
+import { messageOf, type Disk } from '../base/index.ts';
+import { OwnedFile, ownerOf, removeFile, type Owner } from '../integrity/index.ts';
+import { ConfigError, type DataPaths } from '../server-flags/index.ts';
 
 export interface Joined extends Owner {
   readonly members: readonly ClusterMember[];

@@ -9,18 +9,18 @@ import {
   entryRequest,
   type ApplierDeps,
   ConsistentIndex,
-} from '../../apply/index.ts';
-import { threshold } from '../../platform/thresholds.ts';
-import { AuthStore, SimpleTokens } from '../../auth/index.ts';
-import { assert, type Clock, type Logger, type World } from '../../base/index.ts';
-import { LeaseTable, leaseStoreOf, retireLeases } from '../../lease/index.ts';
-import { Backend, CheckpointTotals, MvccStore } from '../../storage/index.ts';
-import { EntryType, type Entry } from '../../wire/gen/raft.ts';
-import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
-import { CHECKPOINT_FROM_BYTES } from '../data-dir/stores.ts';
-import { prepareDatabase } from '../member/new-database.ts';
-import { StorageVersion } from '../member/storage-version.ts';
-import { canShrink, isTight } from '../space/plan.ts';
+} from '../apply/index.ts';
+import { threshold } from '../platform/thresholds.ts';
+import { AuthStore, SimpleTokens } from '../auth/index.ts';
+import { assert, type Clock, type Logger, type World } from '../base/index.ts';
+import { LeaseTable, leaseStoreOf, retireLeases } from '../lease/index.ts';
+import { Backend, CheckpointTotals, MvccStore } from '../storage/index.ts';
+import { EntryType, type Entry } from '../wire/gen/raft.ts';
+import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
+import { CHECKPOINT_FROM_BYTES } from '../server/data-dir/stores.ts';
+import { prepareDatabase } from './new-database.ts';
+import { StorageVersion } from './storage-version.ts';
+import { canShrink, isTight } from '../server/space/plan.ts';
 import { NextRevision, withoutKeyWrites } from './same-revision.ts';
 
 const NO_QUOTA = -1;

@@ -1,7 +1,7 @@
 // A restore records in the database which members had the data before. Backups name their source
 // member, so this links a restored cluster to its earlier backups at every destination.
-import { EMPTY_BYTES, utf8FromText } from '../../base/index.ts';
-import type { Backend, Bucket } from '../../storage/index.ts';
+import { EMPTY_BYTES, utf8FromText } from '../base/index.ts';
+import type { Backend, Bucket } from '../storage/index.ts';
 
 const KEY = utf8FromText('binnacleFormerMembers');
 /** Enough for the last several restores. */

@@ -1,11 +1,6 @@
 // Turns a restored database file into a member of a new cluster.
-import { EMPTY_BYTES, type Logger, type World } from '../../base/index.ts';
-import {
-  Membership,
-  clearStepDown,
-  type ClusterMember,
-  ConsistentIndex,
-} from '../../apply/index.ts';
+import { EMPTY_BYTES, type Logger, type World } from '../base/index.ts';
+import { Membership, clearStepDown, type ClusterMember, ConsistentIndex } from '../apply/index.ts';
 import {
   Backend,
   SnapshotFiles,
@@ -13,13 +8,13 @@ import {
   newestRevisionIn,
   writeMarker,
   type Bucket,
-} from '../../storage/index.ts';
-import { encode } from '../../wire/index.ts';
-import { Metadata } from '../../wire/gen/etcdserver.ts';
-import { ConfState, HardState, Snapshot, type Entry } from '../../wire/gen/raft.ts';
-import type { plannedCluster } from '../data-dir/bootstrap-plan.ts';
-import type { DataPaths } from '../../server-flags/index.ts';
-import { bootstrapEntry } from '../member/member-change.ts';
+} from '../storage/index.ts';
+import { encode } from '../wire/index.ts';
+import { Metadata } from '../wire/gen/etcdserver.ts';
+import { ConfState, HardState, Snapshot, type Entry } from '../wire/gen/raft.ts';
+import type { plannedCluster } from './bootstrap-plan.ts';
+import type { DataPaths } from '../server-flags/index.ts';
+import { bootstrapEntry } from '../server/member/member-change.ts';
 import { membersOfData, setFormerMembers } from './former-members.ts';
 
 export interface RestoreWorld {

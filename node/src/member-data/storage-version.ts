@@ -1,11 +1,11 @@
 // The storage version records which etcd release the database is compatible with. It follows the
 // cluster version: upgrades apply immediately, and downgrades apply once no entry from the newer
 // release can be replayed.
-import { clusterVersionOf, compareVersions } from '../../base/versions.ts';
-import type { Logger } from '../../base/index.ts';
-import { type Membership, readStorageVersion, writeStorageVersion } from '../../apply/index.ts';
-import type { Bucket } from '../../storage/index.ts';
-import { ETCD_VERSION } from '../../server-flags/index.ts';
+import { clusterVersionOf, compareVersions } from '../base/versions.ts';
+import type { Logger } from '../base/index.ts';
+import { type Membership, readStorageVersion, writeStorageVersion } from '../apply/index.ts';
+import type { Bucket } from '../storage/index.ts';
+import { ETCD_VERSION } from '../server-flags/index.ts';
 
 /** Older versions of etcd have no storage version. */
 const FIRST_STORAGE_VERSION = '3.6.0';

@@ -13,9 +13,9 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { SILENT_LOGGER, utf8FromText } from '../../base/index.ts';
-import { realWorld } from '../../platform/index.ts';
-import { Backend, MvccStore, ReadOnlyBackend } from '../../storage/index.ts';
+import { SILENT_LOGGER, utf8FromText } from '../base/index.ts';
+import { realWorld } from '../platform/index.ts';
+import { Backend, MvccStore, ReadOnlyBackend } from '../storage/index.ts';
 import { assertMovable } from './movable.ts';
 import { markSuperseded, readGeneration, removeOldData, siblingPaths } from './siblings.ts';
 import { commitStaged, dropStaged, finishRestore, stageRestore, stagedRestore } from './staging.ts';

@@ -1,6 +1,6 @@
 // Initializes a database the way etcd does on first start.
-import { utf8FromText } from '../../base/index.ts';
-import type { Backend } from '../../storage/index.ts';
+import { utf8FromText } from '../base/index.ts';
+import type { Backend } from '../storage/index.ts';
 
 /** All of etcd's buckets must exist, because the backend hash includes their names. */
 const BUCKETS = [

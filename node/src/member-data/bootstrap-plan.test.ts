@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { SILENT_LOGGER } from '../../base/index.ts';
-import { jsonFromMembers, type ClusterMember } from '../../apply/index.ts';
+import { SILENT_LOGGER } from '../base/index.ts';
+import { jsonFromMembers, type ClusterMember } from '../apply/index.ts';
 import { planNewCluster, planJoin, type PeerGet } from './bootstrap-plan.ts';
-import { buildConfig } from '../../server-flags/build-config.ts';
+import { buildConfig } from '../server-flags/build-config.ts';
 
 const CLUSTER = 'a=http://127.0.0.1:23901,b=http://127.0.0.1:23902,c=http://127.0.0.1:23903';
 const LOCAL = 'http://127.0.0.1:23901';

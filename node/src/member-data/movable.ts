@@ -1,8 +1,8 @@
 // Checks that a data directory can be renamed. A restore swaps directories by renaming them, and by
 // then it is too late to fail.
 import { join, resolve } from 'node:path';
-import type { Disk } from '../../base/index.ts';
-import { ConfigError } from '../../server-flags/index.ts';
+import type { Disk } from '../base/index.ts';
+import { ConfigError } from '../server-flags/index.ts';
 
 /** @throws ConfigError with instructions for the operator */
 export async function assertMovable(disk: Disk, dataDir: string): Promise<void> {
