@@ -10,7 +10,8 @@ import { registerReconcilerMetrics } from '../src/pod/reconciler-metrics.ts';
 import { registerOutdatedClientMetrics } from '../src/server/metrics/certificate-metrics.ts';
 import { registerStandbyMetrics } from '../src/server/states/standby-port.ts';
 import { spaceCounters } from '../src/server/space/metrics.ts';
-import { buildConfig, startMember, type ServerConfig } from '../src/server/index.ts';
+import { buildConfig, type ServerConfig } from '../src/server-flags/index.ts';
+import { startMember } from '../src/server/index.ts';
 import { registerUsageMetrics } from '../src/policy/usage/metrics.ts';
 
 export interface MetricDescription {

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffDelayMs, messageOf } from '../base/index.ts';
 import { DigestedStream } from '../platform/index.ts';
-import type { SnapshotStream } from '../server/index.ts';
+import type { SnapshotStream } from '../member-data/index.ts';
 import { decompress } from './compression.ts';
 import type { Destination } from './destinations/destination.ts';
 import { decryptionKey, open, type SealingKey } from './encryption.ts';

@@ -16,12 +16,12 @@ import { TEMPORARY_MEMBER_VARIABLE } from '../platform/process/owner.ts';
 import { ensureSelfSigned } from '../pki/self-signed.ts';
 import {
   SnapshotError,
-  dataPaths,
   placeSnapshot,
   plannedCluster,
   writeRestoredMember,
   type SnapshotStream,
-} from '../server/index.ts';
+} from '../member-data/index.ts';
+import { dataPaths } from '../server-flags/index.ts';
 import type { Backend } from '../storage/index.ts';
 import { BackupError } from './errors.ts';
 import { withTemporaryDirectory } from '../platform/temporary-directory.ts';

@@ -18,7 +18,7 @@ import {
   type PodSurvey,
   type RecoveryPlan,
 } from '../recovery/index.ts';
-import type { DiskSurvey } from '../server/index.ts';
+import type { DiskSurvey } from '../integrity/index.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, listFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { drawTable } from '../terminal/table.ts';

@@ -7,7 +7,8 @@ import { readFileSync } from 'node:fs';
 import { ROOT, type AuthStore } from '../auth/index.ts';
 import { messageOf, pause } from '../base/index.ts';
 import { Passwords } from '../platform/index.ts';
-import { ConfigError, type FlagSource, type Member } from '../server/index.ts';
+import { ConfigError, type FlagSource } from '../server-flags/index.ts';
+import type { Member } from '../server/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import { AuthUserAddRequest } from '../wire/gen/rpc.ts';
 

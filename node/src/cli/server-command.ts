@@ -19,23 +19,19 @@ import { isReadOnlyCopy } from '../platform/process/owner.ts';
 import { raiseAtExit } from '../platform/process/signals.ts';
 import { PodMember } from '../pod/index.ts';
 import {
-  buildConfig,
-  checkConfig,
-  collectFlags,
   ConfigError,
+  buildConfig,
+  collectFlags,
   dataPaths,
-  markerPath,
-  NotRebuiltError,
+  unknownVariables,
   type Discover,
-  claimRestoredData,
-  finishRestore,
   type FlagSource,
-  type Member,
   type OnFormerFlag,
   type ServerConfig,
-  startMember,
-  unknownVariables,
-} from '../server/index.ts';
+} from '../server-flags/index.ts';
+import { checkConfig, claimRestoredData, startMember, type Member } from '../server/index.ts';
+import { NotRebuiltError, markerPath } from '../integrity/index.ts';
+import { finishRestore } from '../member-data/index.ts';
 import { BackendCorruptError } from '../storage/index.ts';
 import { applyRootPassword, rootPasswordIn } from './root-password.ts';
 import { serverHelp } from './server-help.ts';

@@ -1,5 +1,5 @@
 // Help for the server's flags, which `binnacle --help` prints and the manual's reference repeats.
-import { FLAG_SPECS } from '../server/index.ts';
+import { FLAG_SPECS } from '../server-flags/index.ts';
 import { exampleLines, section, wrap } from '../terminal/help.ts';
 import { commandSections } from './programs.ts';
 

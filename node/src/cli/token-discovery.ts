@@ -4,7 +4,7 @@
 import { backoffDelayMs, pause, type Logger } from '../base/index.ts';
 import { Client } from '../client/index.ts';
 import { realClock } from '../platform/index.ts';
-import type { Discover, DiscoveryConfig } from '../server/index.ts';
+import type { Discover, DiscoveryConfig } from '../server-flags/index.ts';
 
 const FIRST_RETRY_MS = 1_000;
 const LAST_RETRY_MS = 60_000;

@@ -9,7 +9,7 @@ import { isEtcdError, messageOf } from '../base/index.ts';
 import { Client, type Login, type Member } from '../client/index.ts';
 import { readNodeRecord, type RecordedMember } from '../kubeadm/node-files.ts';
 import type { StateReport } from '../wire/member-states.ts';
-import { parseInitialCluster } from '../server/index.ts';
+import { parseInitialCluster } from '../server-flags/index.ts';
 
 /** The kubelet restarts a member that is not ready, with a back-off of up to five minutes. */
 const WAIT_MS = 10 * 60_000;

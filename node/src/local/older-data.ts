@@ -17,7 +17,8 @@ import {
   type RecordedProgress,
 } from '../recovery/quorum/older-data.ts';
 import { planForDisks, recoverDisks, surveyDisks } from '../recovery/quorum/on-disks.ts';
-import { oldDirectories, stagedRestore, surveyMembership } from '../server/index.ts';
+import { oldDirectories, stagedRestore } from '../member-data/index.ts';
+import { surveyMembership } from '../integrity/index.ts';
 import { Problem } from '../terminal/problem.ts';
 import { ownLocation } from './backup-location.ts';
 import type { Notices } from './notices.ts';

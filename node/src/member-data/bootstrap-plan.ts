@@ -1,7 +1,14 @@
 // Determines the initial members for a member without a log, whether it bootstraps a new cluster or
 // joins one.
-import { formatId, messageOf, type ClusterId, type Logger, type MemberId } from '../base/index.ts';
-import { membersFromJson, type ClusterMember } from '../apply/index.ts';
+import {
+  formatId,
+  messageOf,
+  utf8FromText,
+  type ClusterId,
+  type Logger,
+  type MemberId,
+} from '../base/index.ts';
+import { jsonFromMember, membersFromJson, type ClusterMember } from '../apply/index.ts';
 import {
   ConfigError,
   areSameUrls,
@@ -13,6 +20,8 @@ import {
   type FindAddress,
   type ServerConfig,
 } from '../server-flags/index.ts';
+import { ConfChange, ConfChangeType, Entry, EntryType } from '../wire/gen/raft.ts';
+import { encode } from '../wire/index.ts';
 import { PEER_ROUTES } from '../wire/peer-routes.ts';
 import type { Route } from '../wire/route.ts';
 import type { Joined } from './joined-file.ts';
@@ -247,4 +256,15 @@ async function matchMembers(
     matched.push({ ...match, id: member.id, isLearner: member.isLearner });
   }
   return matched;
+}
+
+/** The entry that adds the member at position `at` of a new cluster. */
+export function bootstrapEntry(member: ClusterMember, at: number): Entry {
+  const change = ConfChange.create({
+    type: ConfChangeType.ConfChangeAddNode,
+    nodeId: member.id,
+    context: utf8FromText(jsonFromMember(member)),
+  });
+  const data = encode(ConfChange, change);
+  return Entry.create({ type: EntryType.EntryConfChange, term: 1, index: at + 1, data });
 }

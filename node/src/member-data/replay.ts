@@ -17,10 +17,9 @@ import { LeaseTable, leaseStoreOf, retireLeases } from '../lease/index.ts';
 import { Backend, CheckpointTotals, MvccStore } from '../storage/index.ts';
 import { EntryType, type Entry } from '../wire/gen/raft.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
-import { CHECKPOINT_FROM_BYTES } from '../server/data-dir/stores.ts';
+import { CHECKPOINT_FROM_BYTES, canShrink, isTight } from './sizes.ts';
 import { prepareDatabase } from './new-database.ts';
 import { StorageVersion } from './storage-version.ts';
-import { canShrink, isTight } from '../server/space/plan.ts';
 import { NextRevision, withoutKeyWrites } from './same-revision.ts';
 
 const NO_QUOTA = -1;

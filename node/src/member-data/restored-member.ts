@@ -12,9 +12,8 @@ import {
 import { encode } from '../wire/index.ts';
 import { Metadata } from '../wire/gen/etcdserver.ts';
 import { ConfState, HardState, Snapshot, type Entry } from '../wire/gen/raft.ts';
-import type { plannedCluster } from './bootstrap-plan.ts';
+import { bootstrapEntry, type plannedCluster } from './bootstrap-plan.ts';
 import type { DataPaths } from '../server-flags/index.ts';
-import { bootstrapEntry } from '../server/member/member-change.ts';
 import { membersOfData, setFormerMembers } from './former-members.ts';
 
 export interface RestoreWorld {

@@ -6,12 +6,9 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { parseId, present } from '../base/index.ts';
 import { withRequest, type RestoreRequest } from '../kubernetes/index.ts';
-import {
-  dataPaths,
-  forceNewClusterOffline,
-  stageRestore,
-  type KnownProgress,
-} from '../server/index.ts';
+import { dataPaths } from '../server-flags/index.ts';
+import { forceNewClusterOffline, type KnownProgress } from '../server/index.ts';
+import { stageRestore } from '../member-data/index.ts';
 import type { JoinDeps } from './join.ts';
 
 /**

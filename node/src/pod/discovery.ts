@@ -8,14 +8,10 @@ import {
   isSameData,
   type ClusterRecord,
 } from '../kubernetes/index.ts';
-import {
-  dataPaths,
-  divergenceIn,
-  forceNewClusterOffline,
-  surveyDisk,
-  type Certificates,
-  type DiskSurvey,
-} from '../server/index.ts';
+import { dataPaths } from '../server-flags/index.ts';
+import { divergenceIn, surveyDisk, type DiskSurvey } from '../integrity/index.ts';
+import { forceNewClusterOffline } from '../server/index.ts';
+import type { Certificates } from '../tls/index.ts';
 import { stageAdoption } from './adoption.ts';
 import type { StatusReporter } from './status-reporter.ts';
 import { BootstrapWaker, requestBootstrap } from './request-bootstrap.ts';

@@ -8,7 +8,7 @@ import { realWorld } from '../platform/index.ts';
 import { Wal } from '../storage/index.ts';
 import { encode } from '../wire/index.ts';
 import { Metadata } from '../wire/gen/etcdserver.ts';
-import { buildConfig, dataPaths } from '../server/index.ts';
+import { buildConfig, dataPaths } from '../server-flags/index.ts';
 import { Volume } from './disk.ts';
 
 const world = realWorld();

@@ -19,23 +19,21 @@ import { decode } from '../wire/index.ts';
 import { Metadata } from '../wire/gen/etcdserver.ts';
 import {
   commitStaged,
-  dataPaths,
-  divergenceIn,
   dropStaged,
-  findData,
   finishRestore,
   markSuperseded,
   oldDirectories,
   readGeneration,
   readIfExists,
   removeOldData,
-  type ServerConfig,
   siblingPaths,
   stagedRestore,
-  surveyMembership,
-  writeGeneration,
   writeAtomically,
-} from '../server/index.ts';
+  writeGeneration,
+} from '../member-data/index.ts';
+import { dataPaths, type ServerConfig } from '../server-flags/index.ts';
+import { divergenceIn, surveyMembership } from '../integrity/index.ts';
+import { findData } from '../server/index.ts';
 import { isSameData, type DataMark } from '../kubernetes/index.ts';
 
 export type DiskState =

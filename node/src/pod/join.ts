@@ -3,7 +3,8 @@
 import { randomBytes } from 'node:crypto';
 import { EtcdError, formatId, present } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
-import { type BootstrapPlan, plannedCluster, type ServerConfig } from '../server/index.ts';
+import { plannedCluster, type BootstrapPlan } from '../member-data/index.ts';
+import type { ServerConfig } from '../server-flags/index.ts';
 import { ownerOf } from './copied-data.ts';
 import type { GatherDeps } from './gather.ts';
 import type { PeerClient } from './peer-client.ts';

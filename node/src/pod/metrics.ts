@@ -1,6 +1,7 @@
 // The metrics that a member exports only when it runs as a pod.
 import type { Registry } from 'prom-client';
-import { registerGaugeVec, type Member } from '../server/index.ts';
+import { registerGaugeVec } from '../diagnostics/index.ts';
+import type { Member } from '../server/index.ts';
 
 /** Both are undefined until the StatefulSet has been read. */
 export interface ReplicaCounts {

@@ -5,7 +5,8 @@ import { SPARE_ORDINAL } from '../kubernetes/index.ts';
 import { isAllowed, type PeerTls } from '../peer/index.ts';
 import { commonNameIn, namesText, uncoveredHosts } from '../platform/x509/names.ts';
 import { handshakeProblem, type Credentials } from '../platform/x509/trial.ts';
-import { peerTlsOf, type Certificates, type ServerConfig } from '../server/index.ts';
+import { peerTlsOf, type Certificates } from '../tls/index.ts';
+import type { ServerConfig } from '../server-flags/index.ts';
 import type { Pods } from './pods.ts';
 import type { Decision, Situation } from './situation.ts';
 

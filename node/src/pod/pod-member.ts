@@ -4,13 +4,9 @@
 import { waitAtMost, present, type Logger, type World } from '../base/index.ts';
 import { KubernetesApi, RecordStore, type PodReport } from '../kubernetes/index.ts';
 import { realWorld } from '../platform/index.ts';
-import {
-  openCertificates,
-  peerTlsOf,
-  type ProcessExitHooks,
-  type ServerConfig,
-  tlsReport,
-} from '../server/index.ts';
+import { openCertificates, peerTlsOf } from '../tls/index.ts';
+import { tlsReport, type ProcessExitHooks } from '../server/index.ts';
+import type { ServerConfig } from '../server-flags/index.ts';
 import { viewOfCluster } from './cluster-view.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { Discovery, type DiscoveryDeps } from './discovery.ts';

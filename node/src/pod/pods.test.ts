@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { buildConfig, collectFlags } from '../server/index.ts';
+import { buildConfig, collectFlags } from '../server-flags/index.ts';
 import { configOfPod, podsOf } from './pods.ts';
 
 const KUBERNETES = {

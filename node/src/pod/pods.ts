@@ -2,7 +2,7 @@
 import { createServer } from 'node:net';
 import type { ClusterMember } from '../apply/index.ts';
 import { CLIENT_PORT, PEER_PORT, podHost, probeUrl } from '../kubernetes/index.ts';
-import { ConfigError, type KubernetesConfig, type ServerConfig } from '../server/index.ts';
+import { ConfigError, type KubernetesConfig, type ServerConfig } from '../server-flags/index.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 export type Scheme = 'http' | 'https';

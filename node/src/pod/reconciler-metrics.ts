@@ -10,7 +10,7 @@ import {
   type KubernetesApi,
   type ReconcilerStatus,
 } from '../kubernetes/index.ts';
-import { registerGaugeVec } from '../server/index.ts';
+import { registerGaugeVec } from '../diagnostics/index.ts';
 import type { Pods } from './pods.ts';
 
 const REFRESH_MS = 10_000;

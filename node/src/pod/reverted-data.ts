@@ -2,7 +2,7 @@
 // Usually the member only lags. But if older copies of all volumes were put back, the members would
 // elect a leader, issue revisions again and revive deleted users, and no peer could tell.
 import { newestGeneration, withRequest } from '../kubernetes/index.ts';
-import type { DiskSurvey } from '../server/index.ts';
+import type { DiskSurvey } from '../integrity/index.ts';
 import type { Data } from './disk.ts';
 import type { GatherDeps } from './gather.ts';
 import {

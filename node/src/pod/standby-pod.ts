@@ -4,14 +4,10 @@ import type { StandbyProgress } from '../wire/standby-progress.ts';
 import { STANDBY_FROM, type PodReport } from '../kubernetes/index.ts';
 import { callUrl } from '../peer/index.ts';
 import { PROBE_ROUTES } from '../wire/probe-routes.ts';
-import {
-  StandbyPort,
-  peerTlsOf,
-  promotionIn,
-  tlsReport,
-  type Member,
-  type ServerConfig,
-} from '../server/index.ts';
+import { StandbyPort, tlsReport, type Member } from '../server/index.ts';
+import { peerTlsOf } from '../tls/index.ts';
+import { promotionIn } from '../member-data/index.ts';
+import type { ServerConfig } from '../server-flags/index.ts';
 import type { DiscoveryDeps } from './discovery.ts';
 import type { MemberInstance } from './member-instance.ts';
 import { registerReplicaMetrics, type ReplicaCounts } from './metrics.ts';

@@ -1,7 +1,7 @@
 // Describes a waiting pod's volume for `binnacle recover`, in the same format as running members
 // use (/binnacle/survey in restore/routes.ts), so that they can be compared.
 import { formatId } from '../base/index.ts';
-import type { DiskSurvey } from '../server/index.ts';
+import type { DiskSurvey } from '../integrity/index.ts';
 import type { Data } from './disk.ts';
 
 export function describeVolume(survey: DiskSurvey, { generation, hasLeft }: Data): object {

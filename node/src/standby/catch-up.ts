@@ -8,7 +8,7 @@ import { pointOf } from '../backup/archive/segment.ts';
 import { chainOf, type Segment } from '../backup/archive/timeline.ts';
 import { BackupError } from '../backup/errors.ts';
 import { ownerText } from '../backup/owner.ts';
-import { membersOfData } from '../server/index.ts';
+import { membersOfData } from '../member-data/index.ts';
 import { downloadDatabase, replayLog } from '../recovery/point-in-time/replay-log.ts';
 import type { Rebuild } from './choose-base.ts';
 import { Copy, copyDirectories, pathsIn, renameDurably, type Place } from './copy.ts';

@@ -3,13 +3,8 @@
 import { dirname } from 'node:path';
 import { pause, utf8FromText, type Installation } from '../base/index.ts';
 import type { Point } from '../backup/archive/names.ts';
-import {
-  Replay,
-  dataPaths,
-  siblingPaths,
-  type DataPaths,
-  type RestoreWorld,
-} from '../server/index.ts';
+import { Replay, siblingPaths, type RestoreWorld } from '../member-data/index.ts';
+import { dataPaths, type DataPaths } from '../server-flags/index.ts';
 
 const ORIGIN_KEY = utf8FromText('binnacleStandby');
 

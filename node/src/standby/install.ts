@@ -7,7 +7,7 @@ import {
   replaceMembers,
   setPromotion,
   writeInitialLog,
-} from '../server/index.ts';
+} from '../member-data/index.ts';
 import { finish } from '../recovery/point-in-time/restored-state.ts';
 import { Copy, copyDirectories, pathsIn, renameDurably, setAside, type Place } from './copy.ts';
 import { clusterOf } from './role.ts';

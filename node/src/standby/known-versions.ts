@@ -2,7 +2,7 @@
 import { timestampOf } from '../apply/index.ts';
 import { compareVersions, majorMinor } from '../base/index.ts';
 import { BackupError } from '../backup/errors.ts';
-import { BINNACLE_VERSION } from '../server/index.ts';
+import { BINNACLE_VERSION } from '../server-flags/index.ts';
 import type { Entry } from '../wire/gen/raft.ts';
 
 const withoutPatch = (version: string): string => `${majorMinor(version)}.0`;

@@ -1,13 +1,8 @@
 // What the watch of a primary (primary-watch.ts) needs from its members.
 import { formatId, type NamedInstallation, type StepDown } from '../base/index.ts';
 import type { Provenance } from '../backup/archive/promotions.ts';
-import {
-  formerMembers,
-  installationOf,
-  promotionIn,
-  stepDownAsSuperseded,
-  type Member,
-} from '../server/index.ts';
+import { formerMembers, installationOf, promotionIn } from '../member-data/index.ts';
+import { stepDownAsSuperseded, type Member } from '../server/index.ts';
 
 export interface PrimaryFacts extends Provenance {
   readonly stepDown: StepDown | undefined;

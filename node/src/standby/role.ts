@@ -8,7 +8,7 @@ import {
 } from '../standby-state/index.ts';
 import { REVISION_BUMP, formatId } from '../base/index.ts';
 import { compareTimelines } from '../backup/archive/history.ts';
-import { plannedCluster } from '../server/index.ts';
+import { plannedCluster } from '../member-data/index.ts';
 import type { KnownSuccessor } from './successor.ts';
 
 /** How long members with the same source may take to reach the same entry. */

@@ -1,7 +1,7 @@
 // Whether another cluster has taken over from the one whose data a member has. A promotion of that
 // data would discard the other's writes, so the operator must name it first.
 import { replacedBy, type PromotionMark, type StepDown } from '../base/index.ts';
-import { promotionIn } from '../server/index.ts';
+import { promotionIn } from '../member-data/index.ts';
 import type { Copy, Origin } from './copy.ts';
 
 /** Describes a copy. */

@@ -1,14 +1,8 @@
 // A real single-member cluster on an injected disk, covering the full path from proposal to WAL,
 // database and restart.
 import { SILENT_LOGGER, pause, type Logger, type World } from '../base/index.ts';
-import {
-  PeerCalls,
-  buildConfig,
-  openMember,
-  type MemberTransport,
-  type OpenedMember,
-  type ServerConfig,
-} from '../server/index.ts';
+import { PeerCalls, openMember, type MemberTransport, type OpenedMember } from '../server/index.ts';
+import { buildConfig, type ServerConfig } from '../server-flags/index.ts';
 
 export const DATA_DIR = '/data';
 const URL = 'http://m0:2380';

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { SILENT_LOGGER } from '../../../node/src/base/index.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { buildConfig } from '../../../node/src/server/index.ts';
+import { buildConfig } from '../../../node/src/server-flags/index.ts';
 import { startMember, type RunningMember } from '../../../node/src/server/start-member.ts';
 import * as rpc from '../../../node/src/wire/gen/rpc.ts';
 import { ElectionService } from '../../../node/src/wire/gen/v3election.ts';

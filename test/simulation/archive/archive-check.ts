@@ -17,7 +17,8 @@ import {
   type World,
 } from '../../../node/src/base/index.ts';
 import { MemoryDisk } from '../../../node/src/base/testing/memory-disk.ts';
-import { Replay, placeSnapshot, type Member } from '../../../node/src/server/index.ts';
+import { Replay, placeSnapshot } from '../../../node/src/member-data/index.ts';
+import type { Member } from '../../../node/src/server/index.ts';
 import { encode } from '../../../node/src/wire/index.ts';
 import type { ArchiveReportRequest } from '../../../node/src/wire/gen/archive.ts';
 import { KeyValue } from '../../../node/src/wire/gen/kv.ts';

@@ -1,11 +1,11 @@
 // Peer HTTP requests over the simulated network.
 import { EtcdError, formatId } from '../../../node/src/base/index.ts';
-import type { PeerRequester } from '../../../node/src/server/index.ts';
 import {
   bufferedRequest,
   dispatch,
   endpointFor,
   type PeerCall,
+  type PeerRequester,
   type PeerResponse,
 } from '../../../node/src/peer/index.ts';
 import type { ProcessClock } from '../world/clock.ts';

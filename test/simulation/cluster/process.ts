@@ -19,25 +19,26 @@ import {
 } from '../../../node/src/peer/index.ts';
 import { Passwords } from '../../../node/src/platform/index.ts';
 import {
-  archiveService,
-  clientServices,
   BackgroundTasks,
   Failover,
   LeaseForwarder,
-  newRouter,
+  PeerCalls,
+  archiveService,
+  clientServices,
   learnerGuard,
-  dataPaths,
-  markerPath,
-  NotRebuiltError,
+  newRouter,
   openMember,
   peerEndpoints,
-  PeerCalls,
   publish,
-  type DataCheckHooks,
   type Member,
   type OpenedMember,
-  type ServerConfig,
 } from '../../../node/src/server/index.ts';
+import { dataPaths, type ServerConfig } from '../../../node/src/server-flags/index.ts';
+import {
+  NotRebuiltError,
+  markerPath,
+  type DataCheckHooks,
+} from '../../../node/src/integrity/index.ts';
 import type { DurableState, MemberObserver, StopReason } from '../checks/observer.ts';
 import type { SimDisk } from '../disk/sim-disk.ts';
 import type { Scenario } from '../scenario.ts';

@@ -8,12 +8,8 @@ import {
   utf8FromText,
   type MemberId,
 } from '../../../node/src/base/index.ts';
-import {
-  PeerCalls,
-  openMember,
-  type Member,
-  type ServerConfig,
-} from '../../../node/src/server/index.ts';
+import { PeerCalls, openMember, type Member } from '../../../node/src/server/index.ts';
+import type { ServerConfig } from '../../../node/src/server-flags/index.ts';
 import { MessageType, type Message } from '../../../node/src/wire/gen/raft.ts';
 import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
 import type { MemberObserver } from '../checks/observer.ts';

@@ -1,12 +1,12 @@
 // Disaster recovery: the whole cluster is lost and is restored from a client's snapshot.
 import { SILENT_LOGGER, type World } from '../../../node/src/base/index.ts';
+import { ConsistentIndex } from '../../../node/src/apply/index.ts';
+import { dataPaths } from '../../../node/src/server-flags/index.ts';
 import {
-  ConsistentIndex,
-  dataPaths,
   placeSnapshot,
   plannedCluster,
   writeRestoredMember,
-} from '../../../node/src/server/index.ts';
+} from '../../../node/src/member-data/index.ts';
 import { Backend } from '../../../node/src/storage/index.ts';
 import { MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
 import { peerUrlOf } from '../cluster/directory.ts';

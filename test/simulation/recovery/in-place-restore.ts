@@ -9,7 +9,7 @@ import {
   textFromUtf8,
 } from '../../../node/src/base/index.ts';
 import { bufferedRequest, dispatch, endpointFor } from '../../../node/src/peer/index.ts';
-import { finishRestore, plannedCluster } from '../../../node/src/server/index.ts';
+import { finishRestore, plannedCluster } from '../../../node/src/member-data/index.ts';
 import { restoreEndpoints } from '../../../node/src/server/restore/routes.ts';
 import { MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
 import { PEER_ROUTES } from '../../../node/src/wire/peer-routes.ts';

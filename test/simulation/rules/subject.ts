@@ -2,11 +2,10 @@
 // messages, its files and its responses to clients, and nothing of how it replicates.
 import { formatId, present, utf8FromText, type MemberId } from '../../../node/src/base/index.ts';
 import { SILENT_LOGGER } from '../../../node/src/base/logger.ts';
-import { clusterIdOf } from '../../../node/src/server-flags/index.ts';
+import { buildConfig, clusterIdOf } from '../../../node/src/server-flags/index.ts';
 import {
-  buildConfig,
-  openMember,
   PeerCalls,
+  openMember,
   type Member,
   type MemberTransport,
 } from '../../../node/src/server/index.ts';

@@ -8,7 +8,7 @@ import {
   replicaStartOptions,
   restartState,
 } from '../../../node/src/server/data-dir/start-state.ts';
-import { bootstrapEntry } from '../../../node/src/server/member/member-change.ts';
+import { bootstrapEntry } from '../../../node/src/member-data/bootstrap-plan.ts';
 import { RequestIds, Waiters } from '../../../node/src/server/member/proposals.ts';
 import { Proposer } from '../../../node/src/server/member/proposer.ts';
 import type { Entry, Message, Snapshot } from '../../../node/src/wire/gen/raft.ts';

@@ -5,7 +5,7 @@ import { messageOf, printableLines } from '../../base/index.ts';
 import { showAsProgram } from '../../platform/process/identity.ts';
 import { useBlockingOutput } from '../../platform/process/output.ts';
 import { handleSignals } from '../../platform/process/signals.ts';
-import { collectFlags } from '../../server/index.ts';
+import { collectFlags } from '../../server-flags/index.ts';
 import { runServer } from '../server-command.ts';
 import {
   forMember,

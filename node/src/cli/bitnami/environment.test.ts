@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { buildConfig, collectFlags, unknownVariables } from '../../server/index.ts';
+import { buildConfig, collectFlags, unknownVariables } from '../../server-flags/index.ts';
 import { forMember, requireAuthenticationChoice, resolveEnvironment } from './environment.ts';
 
 const resolved = (given: Record<string, string>, ...files: string[]) =>

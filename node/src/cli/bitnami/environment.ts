@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { messageOf } from '../../base/index.ts';
-import { ConfigError } from '../../server/index.ts';
+import { ConfigError } from '../../server-flags/index.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

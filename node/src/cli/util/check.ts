@@ -2,7 +2,8 @@
 import { stat } from 'node:fs/promises';
 import { messageOf, pushAll } from '../../base/index.ts';
 import { Wal, checkFile, readValidSnapshots } from '../../storage/index.ts';
-import { assertFilesConsistent, type DataPaths } from '../../server/index.ts';
+import { assertFilesConsistent } from '../../integrity/index.ts';
+import type { DataPaths } from '../../server-flags/index.ts';
 import { withDecompressed } from '../../recovery/offline/compressed-snapshot.ts';
 import { pathsOf, requireFile, type Tool } from '../../recovery/offline/world.ts';
 

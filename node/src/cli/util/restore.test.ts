@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { EMPTY_BYTES, textFromUtf8, utf8FromText } from '../../base/index.ts';
-import { ConsistentIndex } from '../../server/index.ts';
+import { ConsistentIndex } from '../../apply/index.ts';
 import { Backend, MvccStore, ReadOnlyBackend, Wal } from '../../storage/index.ts';
 import { loadSnapshot } from '../../storage/snapshot/testing/load.ts';
 import { runProgram } from '../../terminal/commands.ts';

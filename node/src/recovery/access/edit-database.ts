@@ -2,7 +2,7 @@
 // that all members get the same data, whatever version they run.
 import { AuthRecords } from '../../auth/index.ts';
 import { retireLeases } from '../../lease/index.ts';
-import { keepEpoch } from '../../server/index.ts';
+import { keepEpoch } from '../../member-data/index.ts';
 import { tool, withBackend } from '../offline/world.ts';
 import type { AuthSummary } from '../point-in-time/restored-state.ts';
 import { restoreAccess, type TargetAccess } from './restored-access.ts';

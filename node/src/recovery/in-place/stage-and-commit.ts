@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, isEtcdError, messageOf } from '../../base/index.ts';
 import { RealDisk } from '../../platform/real-disk.ts';
-import { commitStaged } from '../../server/index.ts';
+import { commitStaged } from '../../member-data/index.ts';
 import { openClient } from '../../cluster-access/access.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import { unlessAborted } from '../../client/retry.ts';

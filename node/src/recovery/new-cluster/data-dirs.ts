@@ -1,11 +1,8 @@
 // Restores a backup into the data directories of a new cluster that is not running yet.
 import { copyFile, readdir } from 'node:fs/promises';
-import {
-  markRestoredAs,
-  parseInitialCluster,
-  plannedCluster,
-  writeRestoredMember,
-} from '../../server/index.ts';
+import { markRestoredAs } from '../../server/index.ts';
+import { parseInitialCluster } from '../../server-flags/index.ts';
+import { plannedCluster, writeRestoredMember } from '../../member-data/index.ts';
 import { BackupError } from '../../backup/errors.ts';
 import type { ArchiveSource } from '../../backup/archive/ranges.ts';
 import { ifMissing } from '../../base/index.ts';

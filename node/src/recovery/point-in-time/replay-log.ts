@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { timestampOf } from '../../apply/index.ts';
 import { SILENT_LOGGER, messageOf, sizeText } from '../../base/index.ts';
 import { UnsyncedDisk, realWorld } from '../../platform/index.ts';
-import { Replay, SnapshotError, placeSnapshot, type ReplayLimit } from '../../server/index.ts';
+import { Replay, SnapshotError, placeSnapshot, type ReplayLimit } from '../../member-data/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
 import type { Point } from '../../backup/archive/names.ts';
 import { readEntries, type TimelineLog } from '../../backup/archive/reader.ts';

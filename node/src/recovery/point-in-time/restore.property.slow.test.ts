@@ -1,7 +1,7 @@
 // Invariant: restoring a time or a revision gives the state that the cluster had there.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Replay } from '../../server/index.ts';
+import type { Replay } from '../../member-data/index.ts';
 import { PermissionType } from '../../wire/gen/auth.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import {

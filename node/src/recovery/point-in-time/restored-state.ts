@@ -1,6 +1,6 @@
 // Builds the state at a restore point: as a database, as a snapshot file, or open for reading.
 import { join } from 'node:path';
-import type { Replay } from '../../server/index.ts';
+import type { Replay } from '../../member-data/index.ts';
 import { AlarmType } from '../../wire/gen/rpc.ts';
 import { BackupError } from '../../backup/errors.ts';
 import { readSnapshot } from '../../backup/read-backup.ts';

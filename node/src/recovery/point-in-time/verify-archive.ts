@@ -1,7 +1,7 @@
 // Verifies an archive by using it: replays the log onto one backup, and compares the result with
 // each later backup.
 import { messageOf } from '../../base/index.ts';
-import type { Replay } from '../../server/index.ts';
+import type { Replay } from '../../member-data/index.ts';
 import { parseSegmentObject } from '../../backup/archive/names.ts';
 import { DamagedSegment, markDamaged } from '../../backup/archive/segment.ts';
 import { gapReason, type BaseBackup, type Timeline } from '../../backup/archive/timeline.ts';

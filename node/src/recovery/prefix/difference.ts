@@ -1,7 +1,7 @@
 // Compares selected keys at a restore point with the running cluster.
 import { NO_LEASE, bytesFromLatin1, equalBytes, type LeaseId } from '../../base/index.ts';
 import type { Client } from '../../client/index.ts';
-import type { Replay } from '../../server/index.ts';
+import type { Replay } from '../../member-data/index.ts';
 import type { KeyValue } from '../../wire/gen/kv.ts';
 import { clusterReader, pairsOf, storeReader, type KeyPair } from './key-pairs.ts';
 import { isEncrypted, metadataOf, ownersFirst, type ObjectMetadata } from './kubernetes-objects.ts';

@@ -1,7 +1,7 @@
 // Reads the selected keys of two stores side by side, in order, and a few megabytes at a time.
 import { bytesFromLatin1, keyAfter, latin1FromBytes } from '../../base/index.ts';
 import type { Client } from '../../client/index.ts';
-import type { Replay } from '../../server/index.ts';
+import type { Replay } from '../../member-data/index.ts';
 import type { KeyValue } from '../../wire/gen/kv.ts';
 import { rangesOf, type FirstKey, type KeySelection, type SelectedRange } from './selection.ts';
 

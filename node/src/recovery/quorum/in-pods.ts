@@ -20,7 +20,7 @@ import {
   type ClusterRecord,
   type KubernetesApi,
 } from '../../kubernetes/index.ts';
-import type { DiskSurvey } from '../../server/index.ts';
+import type { DiskSurvey } from '../../integrity/index.ts';
 import { callUrl, successText } from '../../peer/route-client.ts';
 import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
 import { planRecovery, type RecoveryPlan } from './plan.ts';

@@ -1,13 +1,8 @@
 // Recovery from quorum loss with the data directories of stopped members: the newest becomes a
 // single-member cluster.
-import {
-  assertMovable,
-  forceNewClusterOffline,
-  surveyDisk,
-  whileLocked,
-  type DiskSurvey,
-  type KnownProgress,
-} from '../../server/index.ts';
+import { assertMovable } from '../../member-data/index.ts';
+import { forceNewClusterOffline, whileLocked, type KnownProgress } from '../../server/index.ts';
+import { surveyDisk, type DiskSurvey } from '../../integrity/index.ts';
 import { buildConfig } from '../../server-flags/index.ts';
 import { RealDisk } from '../../platform/real-disk.ts';
 import { pathsOf, type Tool } from '../offline/world.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { DiskSurvey } from '../../server/index.ts';
+import type { DiskSurvey } from '../../integrity/index.ts';
 import { planRecovery } from './plan.ts';
 
 const member = (i: number, isLearner = false) => ({

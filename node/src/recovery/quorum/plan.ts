@@ -1,6 +1,6 @@
 // Selects the disk to recover from and determines what may be lost.
 import { formatId } from '../../base/index.ts';
-import type { DiskSurvey } from '../../server/index.ts';
+import type { DiskSurvey } from '../../integrity/index.ts';
 
 export interface RecoveryPlan {
   readonly survivor: DiskSurvey;

@@ -8,7 +8,7 @@ import {
   type KeyBounds,
   type Pair,
 } from '../../storage/index.ts';
-import { positionIn } from '../../server/index.ts';
+import { positionIn } from '../../apply/index.ts';
 import { decode } from '../../wire/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 

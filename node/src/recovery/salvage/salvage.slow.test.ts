@@ -12,7 +12,8 @@ import { encode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import { DeleteRangeRequest, PutRequest } from '../../wire/gen/rpc.ts';
-import { Replay, dataPaths } from '../../server/index.ts';
+import { Replay } from '../../member-data/index.ts';
+import { dataPaths } from '../../server-flags/index.ts';
 import { salvage } from './salvage.ts';
 
 const logger = SILENT_LOGGER;

@@ -11,7 +11,8 @@ import {
 } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
-import { Replay, type DataPaths } from '../../server/index.ts';
+import { Replay } from '../../member-data/index.ts';
+import type { DataPaths } from '../../server-flags/index.ts';
 import type { Tool } from '../offline/world.ts';
 import { lostKeys, type LostKeys } from './lost-keys.ts';
 import { replaceLostState } from './lost-state.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Destination, Manifest, Owner } from '../../backup/index.ts';
 import { dataObject, newBackupName } from '../../backup/manifest.ts';
 import { withTemporaryDirectory } from '../../platform/temporary-directory.ts';
-import type { Replay } from '../../server/index.ts';
+import type { Replay } from '../../member-data/index.ts';
 import { appendDigest, type SnapshotFile } from '../offline/snapshot-file.ts';
 import type { RestorePoint } from '../point-in-time/point.ts';
 import { withDatabase } from '../point-in-time/replay-log.ts';

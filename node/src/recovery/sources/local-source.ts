@@ -6,7 +6,7 @@ import type { SealingKey } from '../../backup/index.ts';
 import { ifMissing } from '../../base/index.ts';
 import { createView } from '../../platform/overlay-disk.ts';
 import { SnapshotFiles, Wal, checkFile, readValidSnapshots } from '../../storage/index.ts';
-import { surveyDisk } from '../../server/index.ts';
+import { surveyDisk } from '../../integrity/index.ts';
 import { EntryType } from '../../wire/gen/raft.ts';
 import { isPlainSnapshot, unpack } from '../offline/compressed-snapshot.ts';
 import { databaseBytesOf, verifyDigest, type Progress } from '../offline/snapshot-file.ts';

@@ -1,11 +1,12 @@
 // A member's state machine whose log and backups go to a destination, for tests of restores.
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
-import { Membership } from '../../apply/index.ts';
+import { ConsistentIndex, Membership } from '../../apply/index.ts';
 import { SILENT_LOGGER as logger, latin1FromBytes, type World } from '../../base/index.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { realClock, realRandom } from '../../platform/index.ts';
-import { ConsistentIndex, buildConfig, type Replay } from '../../server/index.ts';
+import { buildConfig } from '../../server-flags/index.ts';
+import type { Replay } from '../../member-data/index.ts';
 import type { StateEvents } from '../../server/member/state-events.ts';
 import { StateMachine } from '../../server/member/state-machine.ts';
 import { Backend } from '../../storage/index.ts';

@@ -1,14 +1,11 @@
 // Opens the database and what is kept in it, for a first start and for a restart.
 import type { Logger, World } from '../../base/index.ts';
-import { threshold } from '../../platform/thresholds.ts';
+import { CHECKPOINT_FROM_BYTES } from '../../member-data/sizes.ts';
 import { Membership, type ClusterMember, ConsistentIndex } from '../../apply/index.ts';
 import { Backend, BackendTimes, CheckpointTotals, SnapshotFiles } from '../../storage/index.ts';
 import type { DataPaths, ServerConfig } from '../../server-flags/index.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
 import type { BootstrapPlan, PeerGet } from '../../member-data/bootstrap-plan.ts';
-
-/** A smaller database is read in about a second, even from a slow volume. */
-export const CHECKPOINT_FROM_BYTES = threshold(128 * 1024 * 1024);
 
 export interface DataDirOptions {
   readonly config: ServerConfig;

@@ -8,8 +8,7 @@ import {
   type ClusterMember,
 } from '../../apply/index.ts';
 import { utf8FromText, type MemberId } from '../../base/index.ts';
-import { ConfChange, ConfChangeType, Entry, EntryType } from '../../wire/gen/raft.ts';
-import { encode } from '../../wire/index.ts';
+import { ConfChange, ConfChangeType } from '../../wire/gen/raft.ts';
 
 export interface MemberChange {
   readonly verb: 'add' | 'promote' | 'update' | 'remove';
@@ -39,17 +38,6 @@ export function confChangeOf({
     change.context = bytesFromMemberChange({ member, isPromote: verb === 'promote' });
   }
   return change;
-}
-
-/** The entry that adds the member at position `at` of a new cluster. */
-export function bootstrapEntry(member: ClusterMember, at: number): Entry {
-  const change = ConfChange.create({
-    type: ConfChangeType.ConfChangeAddNode,
-    nodeId: member.id,
-    context: utf8FromText(jsonFromMember(member)),
-  });
-  const data = encode(ConfChange, change);
-  return Entry.create({ type: EntryType.EntryConfChange, term: 1, index: at + 1, data });
 }
 
 /** The inverse of `confChangeOf`, without the URLs. */

@@ -1,6 +1,7 @@
 // Chooses the leader's next step to reclaim space, as a pure function of the sizes that members
 // report.
 import type { MemberId } from '../../base/index.ts';
+import { canShrink, isTight } from '../../member-data/sizes.ts';
 import type { SpaceResponse } from './messages.ts';
 
 const MEGABYTE = 1024 * 1024;
@@ -38,13 +39,6 @@ export type SpaceStep =
 const NOTHING: SpaceStep = { kind: 'nothing' };
 
 const mayTry = (member: MemberSpace): boolean => !member.isTried && !member.cannotDefragment;
-
-/** Leaves too little headroom for writes: the NOSPACE alarm is near, or would return immediately. */
-export const isTight = (sizeBytes: number, quotaBytes: number): boolean =>
-  sizeBytes > 0.9 * quotaBytes;
-
-export const canShrink = (sizeBytes: number, inUseBytes: number): boolean =>
-  inUseBytes <= 0.9 * sizeBytes;
 
 export function planSpace(view: SpaceView): SpaceStep {
   const members = view.members.filter((member) => member !== undefined);

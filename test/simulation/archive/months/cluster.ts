@@ -16,7 +16,8 @@ import {
   type World,
 } from '../../../../node/src/base/index.ts';
 import { Archiving } from '../../../../node/src/server/archive/archiving.ts';
-import { buildConfig, type Member } from '../../../../node/src/server/index.ts';
+import { buildConfig } from '../../../../node/src/server-flags/index.ts';
+import type { Member } from '../../../../node/src/server/index.ts';
 import type { Bootstrapped } from '../../../../node/src/server/member/member-deps.ts';
 import type { InternalRaftRequest } from '../../../../node/src/wire/gen/raft-internal.ts';
 import { OriginResponse } from '../../../../node/src/wire/gen/archive.ts';

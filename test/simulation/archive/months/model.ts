@@ -1,5 +1,5 @@
 // What a cluster held at each moment, computed without the store.
-import type { Replay } from '../../../../node/src/server/index.ts';
+import type { Replay } from '../../../../node/src/member-data/index.ts';
 import { valuesOf } from '../../../../node/src/recovery/testing/archived-cluster.ts';
 import type { InternalRaftRequest } from '../../../../node/src/wire/gen/raft-internal.ts';
 import {

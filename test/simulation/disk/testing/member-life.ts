@@ -8,7 +8,7 @@ import {
   type World,
 } from '../../../../node/src/base/index.ts';
 import { checkFile, purgeFiles } from '../../../../node/src/storage/index.ts';
-import { dataPaths } from '../../../../node/src/server/index.ts';
+import { dataPaths } from '../../../../node/src/server-flags/index.ts';
 import { CompactionRequest, PutRequest } from '../../../../node/src/wire/gen/rpc.ts';
 import type { SimRandom } from '../../world/random.ts';
 import type { Workload } from './crash-everywhere.ts';
