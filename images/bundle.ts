@@ -11,8 +11,8 @@ import {
   type OutputFile,
   type Plugin,
 } from 'esbuild';
-import { buildScript, pageFile } from '../node/src/console/page-files.ts';
-import { PAGE_TYPES } from '../node/src/console/page-types.ts';
+import { buildScript, pageFile } from '../node/src/tools/console/page-files.ts';
+import { PAGE_TYPES } from '../node/src/tools/console/page-types.ts';
 import {
   BITNAMI_ENTRY,
   BUNDLED_PAGE,
@@ -54,7 +54,7 @@ const redirect = (source: string, to: OnResolveResult): Plugin => ({
 
 /** The entry point. */
 export const PROGRAM = 'binnacle.mjs';
-/** The worker file that node/src/platform/crypto/passwords.ts loads. */
+/** The worker file that node/src/foundation/platform/crypto/passwords.ts loads. */
 export const PASSWORD_PROGRAM = 'binnacle-passwords.mjs';
 /** `binnacle ctl`, which shares no file with the other commands. */
 export const CTL_PROGRAM = 'binnacle-ctl.cjs';

@@ -1,4 +1,4 @@
-// Replaces node/src/cli/ctl-command.ts in the bundle, and runs its CommonJS file. Node's compile
+// Replaces node/src/tools/cli/ctl-command.ts in the bundle, and runs its CommonJS file. Node's compile
 // cache has only the functions that loading a file compiles. This one has those of a whole run.
 const { subscribe } = process.getBuiltinModule('node:diagnostics_channel');
 const fs = process.getBuiltinModule('node:fs');
@@ -11,7 +11,7 @@ const FILE = `${import.meta.dirname}/binnacle-ctl.cjs`;
 const RARELY_USED =
   /^(node:)?(child_process|dns|dns\/promises|perf_hooks|readline\/promises|zlib)$/;
 
-type Ctl = typeof import('../node/src/cli/ctl-command.ts');
+type Ctl = typeof import('../node/src/tools/cli/ctl-command.ts');
 const load = createRequire(FILE);
 
 function requireLazily(name: string): unknown {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseLine } from '../node/src/terminal/flags.ts';
+import { parseLine } from '../node/src/tools/terminal/flags.ts';
 import { worksWithKubeadm } from './etcd/name.ts';
 import { IMAGE, readOptions } from './options.ts';
 

@@ -1,5 +1,5 @@
 // Command-line parsing for `npm run image`.
-import { boolFlag, textFlag, type Flags } from '../node/src/terminal/flags.ts';
+import { boolFlag, textFlag, type Flags } from '../node/src/tools/terminal/flags.ts';
 import { architectureIn, ownArchitecture, type Architecture } from './architecture.ts';
 import type { Variant } from './contents.ts';
 import { BITNAMI_IMAGE_NAME, ETCD_IMAGE_NAME, etcdImageTag } from './etcd/name.ts';

@@ -1,6 +1,6 @@
 // The shared runner of `npm run image` and `npm run release`.
-import { exactly, runProgram } from '../node/src/terminal/commands.ts';
-import type { FlagSpec, Flags } from '../node/src/terminal/flags.ts';
+import { exactly, runProgram } from '../node/src/tools/terminal/commands.ts';
+import type { FlagSpec, Flags } from '../node/src/tools/terminal/flags.ts';
 import { Problem } from './problem.ts';
 
 export interface Script {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { generatedFiles } from './chart/generated.ts';
 import { ARGS, argsText } from './components/args-text.ts';
-import { VERSION } from '../node/src/cluster-config/index.ts';
+import { VERSION } from '../node/src/operations/cluster-config/index.ts';
 import { EVENTS_PAGE, eventsPage } from './reference/events-page.ts';
 import { referencePages } from '../node/reference/command-pages.ts';
 

@@ -3,10 +3,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
-import { VERBATIM_KEYS } from '../node/src/cluster-config/verbatim-keys.ts';
+import { VERBATIM_KEYS } from '../node/src/operations/cluster-config/verbatim-keys.ts';
 
 export const FIELDS_FILE = new URL(
-  '../node/src/cluster-config/kubernetes-fields.ts',
+  '../node/src/operations/cluster-config/kubernetes-fields.ts',
   import.meta.url,
 );
 

@@ -5,4 +5,4 @@ process.removeAllListeners('warning').on('warning', (warning) => {
   if (warning.name !== 'ExperimentalWarning') console.warn(String(warning));
 });
 
-await import('../../node/src/cli/main.ts');
+await import('../../node/src/tools/cli/main.ts');

@@ -1,7 +1,7 @@
-// Replaces node/src/cli/local-commands.ts in the image, where these commands only explain that they
+// Replaces node/src/tools/cli/local-commands.ts in the image, where these commands only explain that they
 // are not supported.
-import type { Program } from '../../node/src/terminal/commands.ts';
-import { boolFlag } from '../../node/src/terminal/flags.ts';
+import type { Program } from '../../node/src/tools/terminal/commands.ts';
+import { boolFlag } from '../../node/src/tools/terminal/flags.ts';
 
 const NAMES = ['up', 'status', 'stop', 'env', 'kubectl', 'static-pods'];
 const FLAGS = ['detach', 'status', 'json', 'stop'].map((name) => boolFlag(name, ''));

@@ -5,5 +5,5 @@ process.removeAllListeners('warning').on('warning', (warning) => {
   if (warning.name !== 'ExperimentalWarning') console.warn(String(warning));
 });
 
-const { runEntrypoint } = await import('../../node/src/cli/bitnami/entrypoint.ts');
+const { runEntrypoint } = await import('../../node/src/tools/cli/bitnami/entrypoint.ts');
 await runEntrypoint(process.argv.slice(2));

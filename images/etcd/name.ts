@@ -1,6 +1,6 @@
 // The name of the drop-in image. kubeadm only accepts REPOSITORY/etcd:TAG, and reads the tag as a
 // semantic version of etcd: it selects etcd's flags by it, and skips an upgrade to a lower one.
-import { BINNACLE_VERSION, ETCD_VERSION } from '../../node/src/server-flags/version.ts';
+import { BINNACLE_VERSION, ETCD_VERSION } from '../../node/src/store/server-flags/version.ts';
 
 export const ETCD_IMAGE_NAME = 'binnacle/etcd';
 /** The variant that succeeds Bitnami's image. It has the same tags. */

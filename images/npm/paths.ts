@@ -17,7 +17,7 @@ export const CLIENT_PACKAGE = at('../../dist/client');
 
 /** The public entry points, such as `binnacle/client`, by name. */
 export const ENTRIES: Readonly<Record<string, string>> = {
-  client: at('../../node/src/client/index.ts'),
+  client: at('../../node/src/foundation/client/index.ts'),
   pulumi: at('../../infra/components/index.ts'),
-  testing: at('../../node/src/testing/index.ts'),
+  testing: at('../../node/src/tools/testing/index.ts'),
 };

@@ -1,6 +1,6 @@
 // Prints the commands that publish and verify a release.
 import { relative } from 'node:path';
-import { shellWord } from '../../node/src/base/index.ts';
+import { shellWord } from '../../node/src/foundation/base/index.ts';
 import { BITNAMI_IMAGE_NAME, ETCD_IMAGE_NAME, etcdImageTag } from '../etcd/name.ts';
 import { PROJECT } from '../paths.ts';
 

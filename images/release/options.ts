@@ -1,5 +1,5 @@
 // Command-line parsing for `npm run release`.
-import { textFlag, type Flags } from '../../node/src/terminal/flags.ts';
+import { textFlag, type Flags } from '../../node/src/tools/terminal/flags.ts';
 import { IMAGE, toolIn } from '../options.ts';
 import type { Script } from '../script.ts';
 import type { Tool } from '../tool.ts';

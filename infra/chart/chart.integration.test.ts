@@ -9,8 +9,8 @@ import {
   warningsOf,
   VERSION,
   type KitFile,
-} from '../../node/src/cluster-config/index.ts';
-import { problemsOf } from '../../node/src/cluster-config/problems.ts';
+} from '../../node/src/operations/cluster-config/index.ts';
+import { problemsOf } from '../../node/src/operations/cluster-config/problems.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import { imageOf } from '../objects/names.ts';
 import { chartDefaults, generatedFiles } from './generated.ts';
@@ -26,7 +26,7 @@ import {
 } from './testing/helm.ts';
 import { ALL_CONFLICTS, valuesBreaking } from './testing/conflicts.ts';
 import { CONTRADICTIONS, REFUSED } from './testing/invalid-values.ts';
-import { parseKitFile } from '../../node/src/cluster-config/kit-reader.ts';
+import { parseKitFile } from '../../node/src/operations/cluster-config/kit-reader.ts';
 
 const read = (path: string): string => readFileSync(join(CHART, path), 'utf8');
 

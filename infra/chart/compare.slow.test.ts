@@ -1,6 +1,6 @@
 // The chart renders the objects that the Pulumi program makes.
 import { describe, expect, it } from 'vitest';
-import { clusterSchema } from '../../node/src/cluster-config/index.ts';
+import { clusterSchema } from '../../node/src/operations/cluster-config/index.ts';
 import { clusterObjects, type KubernetesObject } from '../objects/index.ts';
 import { needsHelm, NAMESPACE, template } from './testing/helm.ts';
 import { unusedKeys } from './testing/key-coverage.ts';

@@ -1,4 +1,4 @@
-// Standard Helm chart values, in addition to the keys in node/src/cluster-config/index.ts.
+// Standard Helm chart values, in addition to the keys in node/src/operations/cluster-config/index.ts.
 import { z } from 'zod';
 import {
   domain,
@@ -7,7 +7,7 @@ import {
   section,
   text,
   verbatim,
-} from '../../node/src/cluster-config/fields.ts';
+} from '../../node/src/operations/cluster-config/fields.ts';
 
 const globals = z
   .looseObject({

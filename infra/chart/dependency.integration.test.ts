@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { VERSION } from '../../node/src/cluster-config/index.ts';
+import { VERSION } from '../../node/src/operations/cluster-config/index.ts';
 import { CHART, helm, needsHelm, objectsIn } from './testing/helm.ts';
 
 const PARENT = `apiVersion: v2

@@ -1,7 +1,7 @@
 // Installing over claims that already exist, as the migration from Bitnami's chart does.
 import { beforeEach, expect, it } from 'vitest';
-import { clusterSchema } from '../../node/src/cluster-config/index.ts';
-import { claimSizeWarnings } from '../../node/src/cluster-config/store.ts';
+import { clusterSchema } from '../../node/src/operations/cluster-config/index.ts';
+import { claimSizeWarnings } from '../../node/src/operations/cluster-config/store.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import { NAMESPACE, needsHelm, NOTES, template, type Values } from './testing/helm.ts';
 import { upgradeOf } from './testing/live-cluster.ts';

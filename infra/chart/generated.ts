@@ -1,16 +1,16 @@
 // The chart files that are generated from the sources in infra/.
 import { repositoryUrl } from '../../images/repository.ts';
-import { clusterSchema, VERSION } from '../../node/src/cluster-config/index.ts';
-import { OWN_FLAGS, OWN_PREFIXES } from '../../node/src/cluster-config/checks.ts';
-import { CONFLICTS, POD_CONFLICTS } from '../../node/src/cluster-config/conflicts.ts';
-import { KUBERNETES_FIELDS } from '../../node/src/cluster-config/kubernetes-fields.ts';
-import { NO_EFFECT } from '../../node/src/cluster-config/no-effect.ts';
-import { OTHER_CHARTS, PARENT_VALUES } from '../../node/src/cluster-config/other-charts.ts';
-import { OWN_POD_FIELDS } from '../../node/src/cluster-config/pod-spec.ts';
-import { VERBATIM_KEYS } from '../../node/src/cluster-config/verbatim-keys.ts';
+import { clusterSchema, VERSION } from '../../node/src/operations/cluster-config/index.ts';
+import { OWN_FLAGS, OWN_PREFIXES } from '../../node/src/operations/cluster-config/checks.ts';
+import { CONFLICTS, POD_CONFLICTS } from '../../node/src/operations/cluster-config/conflicts.ts';
+import { KUBERNETES_FIELDS } from '../../node/src/operations/cluster-config/kubernetes-fields.ts';
+import { NO_EFFECT } from '../../node/src/operations/cluster-config/no-effect.ts';
+import { OTHER_CHARTS, PARENT_VALUES } from '../../node/src/operations/cluster-config/other-charts.ts';
+import { OWN_POD_FIELDS } from '../../node/src/operations/cluster-config/pod-spec.ts';
+import { VERBATIM_KEYS } from '../../node/src/operations/cluster-config/verbatim-keys.ts';
 import { alertsIn } from '../objects/alerts.ts';
 import { dashboard } from '../objects/dashboard.ts';
-import { JOB_KEYS } from '../../node/src/cluster-config/job-settings.ts';
+import { JOB_KEYS } from '../../node/src/operations/cluster-config/job-settings.ts';
 import { canonicalJson } from '../objects/kit-json.ts';
 import { conventions } from './conventions.ts';
 import { withValues } from './readme.ts';

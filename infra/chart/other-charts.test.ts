@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { conventions } from './conventions.ts';
-import { checkConfig } from '../../node/src/cluster-config/index.ts';
-import { OTHER_CHARTS } from '../../node/src/cluster-config/other-charts.ts';
-import { problemsOf } from '../../node/src/cluster-config/problems.ts';
+import { checkConfig } from '../../node/src/operations/cluster-config/index.ts';
+import { OTHER_CHARTS } from '../../node/src/operations/cluster-config/other-charts.ts';
+import { problemsOf } from '../../node/src/operations/cluster-config/problems.ts';
 
 /** The validation error for the key at `path`. */
 function said(path: string): string {

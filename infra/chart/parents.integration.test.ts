@@ -4,10 +4,10 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { VERSION } from '../../node/src/cluster-config/index.ts';
+import { VERSION } from '../../node/src/operations/cluster-config/index.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import { CHART, helm, needsHelm, objectsIn } from './testing/helm.ts';
-import { parseKitFile } from '../../node/src/cluster-config/kit-reader.ts';
+import { parseKitFile } from '../../node/src/operations/cluster-config/kit-reader.ts';
 
 interface Parent {
   /** The section `etcd` of its values. */

@@ -1,7 +1,7 @@
 // Converts the configuration schema and the chart-only keys to JSON Schema, from which the chart's
 // files are generated.
 import { z } from 'zod';
-import { clusterSchema } from '../../node/src/cluster-config/index.ts';
+import { clusterSchema } from '../../node/src/operations/cluster-config/index.ts';
 import { conventions } from './conventions.ts';
 import { errorMessagesOf, type ErrorMessages } from './error-messages.ts';
 

@@ -4,7 +4,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { VERSION } from '../../node/src/cluster-config/index.ts';
+import { VERSION } from '../../node/src/operations/cluster-config/index.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import { CHART, helm, needsHelm, NOTES, RELEASE, template, type Values } from './testing/helm.ts';
 import { upgradeOf } from './testing/live-cluster.ts';

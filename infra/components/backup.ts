@@ -1,14 +1,14 @@
 // The Backup component.
 import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';
+import { hasSecondary } from '../../node/src/operations/cluster-config/secondary.ts';
 import { backupAccess } from '../objects/access.ts';
 import { backupBindingJob, backupClaim, backupCronJob, secondaryCronJob } from '../objects/jobs.ts';
 import {
   hasBootstrapPod,
   hasOwnBackupClaim,
   hasSecondaryCheck,
-} from '../../node/src/cluster-config/kit-file.ts';
+} from '../../node/src/operations/cluster-config/kit-file.ts';
 import { namesOf } from '../objects/names.ts';
 import { destinationPolicy, hasEgressPolicies } from '../objects/network-policy.ts';
 import {

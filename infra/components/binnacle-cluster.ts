@@ -2,12 +2,12 @@
 // names.
 import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { CLIENT_PORT, podHosts, serviceHost } from '../../node/src/kubernetes/addresses.ts';
-import { warningsOf } from '../../node/src/cluster-config/index.ts';
+import { CLIENT_PORT, podHosts, serviceHost } from '../../node/src/operations/kubernetes/addresses.ts';
+import { warningsOf } from '../../node/src/operations/cluster-config/index.ts';
 import { memberAccess } from '../objects/access.ts';
 import type { ClusterSetup } from '../objects/index.ts';
 import { imageCheckJob } from '../objects/jobs.ts';
-import { hasBootstrapPod } from '../../node/src/cluster-config/kit-file.ts';
+import { hasBootstrapPod } from '../../node/src/operations/cluster-config/kit-file.ts';
 import { kitConfigMap } from '../objects/config-map.ts';
 import { certificateRevisionOf } from '../objects/kit-json.ts';
 import { imageOf, namesOf, releaseOf } from '../objects/names.ts';

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import * as pulumi from '@pulumi/pulumi';
 import { Problem } from '../../images/problem.ts';
-import { messageOf } from '../../node/src/base/index.ts';
-import { image as imageShape } from '../../node/src/cluster-config/pods.ts';
+import { messageOf } from '../../node/src/foundation/base/index.ts';
+import { image as imageShape } from '../../node/src/operations/cluster-config/pods.ts';
 import { BEGINS_WITH_REGISTRY, repositoryOf } from '../objects/names.ts';
 import { BuiltImage } from './workarounds/docker-cli.ts';
 import {

@@ -1,7 +1,7 @@
 import * as pulumi from '@pulumi/pulumi';
 import { describe, expect, it } from 'vitest';
 import { configurations } from '../chart/testing/matrix.ts';
-import { clusterSchema } from '../../node/src/cluster-config/index.ts';
+import { clusterSchema } from '../../node/src/operations/cluster-config/index.ts';
 import { clusterObjects } from '../objects/index.ts';
 import { STORAGE_LABEL } from './workarounds/existing.ts';
 import { JOB_ANNOTATION } from './workarounds/job-name.ts';

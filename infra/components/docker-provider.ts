@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type docker from '@pulumi/docker';
 import * as pulumi from '@pulumi/pulumi';
-import { compareVersions } from '../../node/src/base/versions.ts';
+import { compareVersions } from '../../node/src/foundation/base/versions.ts';
 import { Problem } from '../../images/problem.ts';
 import type { Args, Publication } from './workarounds/docker-cli.ts';
 import { isNodeProject } from './workarounds/host.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as pulumi from '@pulumi/pulumi';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
-import { isFullRun } from '../../node/src/platform/testing/variants.ts';
+import { isFullRun } from '../../node/src/foundation/platform/testing/variants.ts';
 import { STORAGE_LABEL } from './workarounds/existing.ts';
 import type { BinnacleClusterArgs } from './index.ts';
 import { hasEngine, HOW_TO_GET_ENGINE } from './testing/engine.ts';

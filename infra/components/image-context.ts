@@ -11,7 +11,7 @@ import { writeContext, type ImageContents } from '../../images/context.ts';
 import { Problem } from '../../images/problem.ts';
 import { SOURCES, unlessCurrent } from '../../images/incremental.mjs';
 import { revisionOf } from '../../images/source.ts';
-import { VERSION } from '../../node/src/cluster-config/version.ts';
+import { VERSION } from '../../node/src/operations/cluster-config/version.ts';
 
 /** The clone or the installed package. This file and each bundle of it are two levels down. */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

@@ -2,7 +2,7 @@
 import k8s from '@pulumi/kubernetes';
 import type * as pulumi from '@pulumi/pulumi';
 import { memberAccess } from '../objects/access.ts';
-import { hasBootstrap } from '../../node/src/cluster-config/kit-file.ts';
+import { hasBootstrap } from '../../node/src/operations/cluster-config/kit-file.ts';
 import { egressPolicy, hasEgressPolicies, networkPolicy } from '../objects/network-policy.ts';
 import { bootstrappedStatefulSet } from '../objects/recovery.ts';
 import { rolloutGate } from '../objects/rollout-gate.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { afterAll, beforeEach, expect, test } from 'vitest';
-import { isFullRun } from '../../node/src/platform/testing/variants.ts';
+import { isFullRun } from '../../node/src/foundation/platform/testing/variants.ts';
 import { hasEngine, HOW_TO_GET_ENGINE } from './testing/engine.ts';
 import { renderedStack, type Options } from './testing/rendered-stack.ts';
 

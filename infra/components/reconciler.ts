@@ -1,7 +1,7 @@
 // The component for the reconciler: certificates, TLS mode, volumes and declared clients.
 import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { clientEntries, kitClientsOf } from '../../node/src/cluster-config/clients.ts';
+import { clientEntries, kitClientsOf } from '../../node/src/operations/cluster-config/clients.ts';
 import { reconcileAccess } from '../objects/access.ts';
 import {
   caCertificate,

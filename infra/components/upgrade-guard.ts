@@ -1,8 +1,8 @@
 // Rejects a rolling update from a release before 0.10.0, as the chart's _upgrade.tpl does.
 import * as pulumi from '@pulumi/pulumi';
-import { messageOf } from '../../node/src/base/index.ts';
-import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
-import { SPARE_ORDINAL } from '../../node/src/kubernetes/index.ts';
+import { messageOf } from '../../node/src/foundation/base/index.ts';
+import type { Kubectl } from '../../node/src/tools/kubectl/kubectl.ts';
+import { SPARE_ORDINAL } from '../../node/src/operations/kubernetes/index.ts';
 import type { Settings } from './settings/index.ts';
 import { withKubectl } from './workarounds/connection.ts';
 import { knownValue } from './workarounds/known-value.ts';

@@ -1,17 +1,17 @@
 // RBAC for members, the reconciler and the backup job. Each gets only the verbs it uses,
 // restricted by resource name where Kubernetes allows it.
-import { providedSecrets } from '../../node/src/cluster-config/provided-secrets.ts';
-import { issuedSecretName, reissuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
-import { progressSecret } from '../../node/src/kubernetes/progress-secret.ts';
-import { fallbackJobName, trialPodName } from '../../node/src/kubernetes/rollout-fields.ts';
-import { SPARE_ORDINAL, claimOfPod } from '../../node/src/kubernetes/volume-marks.ts';
-import { clientEntries, hasClients } from '../../node/src/cluster-config/clients.ts';
-import { managesCa } from '../../node/src/cluster-config/tls.ts';
+import { providedSecrets } from '../../node/src/operations/cluster-config/provided-secrets.ts';
+import { issuedSecretName, reissuedSecretName } from '../../node/src/operations/kubernetes/kit-clients.ts';
+import { progressSecret } from '../../node/src/operations/kubernetes/progress-secret.ts';
+import { fallbackJobName, trialPodName } from '../../node/src/operations/kubernetes/rollout-fields.ts';
+import { SPARE_ORDINAL, claimOfPod } from '../../node/src/operations/kubernetes/volume-marks.ts';
+import { clientEntries, hasClients } from '../../node/src/operations/cluster-config/clients.ts';
+import { managesCa } from '../../node/src/operations/cluster-config/tls.ts';
 import {
   hasBootstrapPod,
   hasProvidedSecrets,
   hasSecondaryCheck,
-} from '../../node/src/cluster-config/kit-file.ts';
+} from '../../node/src/operations/cluster-config/kit-file.ts';
 import { metadataOf, namesOf } from './names.ts';
 import { rolloutGateName } from './stateful-set.ts';
 import type { Manifest, PolicyRule } from './manifest.ts';

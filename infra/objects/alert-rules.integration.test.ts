@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { clusterSchema } from '../../node/src/cluster-config/index.ts';
-import { cacheDirectory } from '../../node/src/platform/testing/cache.ts';
+import { clusterSchema } from '../../node/src/operations/cluster-config/index.ts';
+import { cacheDirectory } from '../../node/src/foundation/platform/testing/cache.ts';
 import { alertsOf, ruleOf } from './alerts.ts';
 
 /** .ci/run unpacks it into the cache. */

@@ -1,7 +1,7 @@
 // Prometheus alerts. Each has a runbook in docs/alerts. Metric names and labels follow etcd.
-import { hasStandby, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
-import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';
-import { STALE_STATUS_MS } from '../../node/src/kubernetes/reconciler-status.ts';
+import { hasStandby, type ClusterConfig } from '../../node/src/operations/cluster-config/index.ts';
+import { hasSecondary } from '../../node/src/operations/cluster-config/secondary.ts';
+import { STALE_STATUS_MS } from '../../node/src/operations/kubernetes/reconciler-status.ts';
 import { selector, type Alert, type AlertParams } from './alert.ts';
 import { backupAlerts } from './backup-alerts.ts';
 import type { AlertRule } from './manifest.ts';

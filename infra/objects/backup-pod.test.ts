@@ -4,9 +4,9 @@ import {
   quantityValue,
   warningsOf,
   type ClusterConfigInput,
-} from '../../node/src/cluster-config/index.ts';
+} from '../../node/src/operations/cluster-config/index.ts';
 import { backupClaim, backupCronJob } from './jobs.ts';
-import { parseKitFile } from '../../node/src/cluster-config/kit-reader.ts';
+import { parseKitFile } from '../../node/src/operations/cluster-config/kit-reader.ts';
 import { kitJsonOf } from './kit-json.ts';
 import { archiveDeployment, bootstrapDeployment } from './recovery.ts';
 import type { ClusterSetup } from './types.ts';

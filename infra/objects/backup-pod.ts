@@ -7,8 +7,8 @@ import {
   BACKUP_VOLUME_PATH,
   SECONDARY_KEY_DIR,
   SECONDARY_VOLUME_PATH,
-} from '../../node/src/cluster-config/kit-file.ts';
-import type { DestinationConfig } from '../../node/src/cluster-config/destination.ts';
+} from '../../node/src/operations/cluster-config/kit-file.ts';
+import type { DestinationConfig } from '../../node/src/operations/cluster-config/destination.ts';
 import { namesOf } from './names.ts';
 import {
   certificateSource,
@@ -25,9 +25,9 @@ import {
   SECRET_MODE,
   TLS_DIR,
 } from './pods.ts';
-import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
-import { secondaryOf } from '../../node/src/cluster-config/secondary.ts';
-import { resourcesOf } from '../../node/src/cluster-config/sizing.ts';
+import { withoutEmpty } from '../../node/src/operations/kubernetes/without-empty.ts';
+import { secondaryOf } from '../../node/src/operations/cluster-config/secondary.ts';
+import { resourcesOf } from '../../node/src/operations/cluster-config/sizing.ts';
 import type { PodSpec, Volume, VolumeMount } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 

@@ -1,10 +1,10 @@
 // cert-manager objects. With `issuer: cert-manager`, they issue the certificates, and the
 // reconciler copies each to the Secret that pods mount once its CA is trusted.
-import { peerNames, serverNames } from '../../node/src/kubernetes/addresses.ts';
-import { issuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
-import { clientUser } from '../../node/src/server-flags/client-state.ts';
-import { runTimeMetadata } from '../../node/src/kubernetes/run-time-objects.ts';
-import { clientEntries } from '../../node/src/cluster-config/clients.ts';
+import { peerNames, serverNames } from '../../node/src/operations/kubernetes/addresses.ts';
+import { issuedSecretName } from '../../node/src/operations/kubernetes/kit-clients.ts';
+import { clientUser } from '../../node/src/store/server-flags/client-state.ts';
+import { runTimeMetadata } from '../../node/src/operations/kubernetes/run-time-objects.ts';
+import { clientEntries } from '../../node/src/operations/cluster-config/clients.ts';
 import { metadataOf, namesOf, releaseOf } from './names.ts';
 import type { CertificateSpec, IssuerSpec, Manifest } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';

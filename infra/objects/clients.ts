@@ -1,7 +1,7 @@
 // Objects for declared clients. The Secrets themselves are written at run time, so that private
 // keys never enter a manifest.
-import { clientRoleName } from '../../node/src/kubernetes/kit-clients.ts';
-import { clientEntries, kitClientsOf } from '../../node/src/cluster-config/clients.ts';
+import { clientRoleName } from '../../node/src/operations/kubernetes/kit-clients.ts';
+import { clientEntries, kitClientsOf } from '../../node/src/operations/cluster-config/clients.ts';
 import { RBAC, rule, boundRole, type Access } from './access.ts';
 import { metadataOf, namesOf, releaseOf } from './names.ts';
 import type { NetworkPeer } from './manifest.ts';

@@ -1,6 +1,6 @@
 // How a pod gets the credentials of a destination: from a Secret, or from its workload
 // identity.
-import type { DestinationConfig } from '../../node/src/cluster-config/destination.ts';
+import type { DestinationConfig } from '../../node/src/operations/cluster-config/destination.ts';
 import type { Container, EnvVar } from './manifest.ts';
 import { env } from './pods.ts';
 

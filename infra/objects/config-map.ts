@@ -1,5 +1,5 @@
 // The ConfigMap with the configuration of the jobs.
-import { TEMPLATE_CHECKSUM } from '../../node/src/kubernetes/rollout-fields.ts';
+import { TEMPLATE_CHECKSUM } from '../../node/src/operations/kubernetes/rollout-fields.ts';
 import { AUDIT_POLICY, canonicalJson, kitJsonOf } from './kit-json.ts';
 import { metadataOf, namesOf } from './names.ts';
 import { templateChecksum } from './stateful-set.ts';

@@ -1,6 +1,6 @@
 // A PodDisruptionBudget that preserves quorum during node drains.
 import { metadataOf, namesOf, selectorOf } from './names.ts';
-import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
+import { withoutEmpty } from '../../node/src/operations/kubernetes/without-empty.ts';
 import type { Manifest } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 

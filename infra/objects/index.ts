@@ -1,8 +1,8 @@
 // All Kubernetes objects of a cluster as a list. Tests check that the Pulumi components and the
 // chart create the same ones.
-import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
-import { clientEntries } from '../../node/src/cluster-config/clients.ts';
-import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';
+import type { ClusterConfig } from '../../node/src/operations/cluster-config/index.ts';
+import { clientEntries } from '../../node/src/operations/cluster-config/clients.ts';
+import { hasSecondary } from '../../node/src/operations/cluster-config/secondary.ts';
 import { backupAccess, memberAccess, reconcileAccess, type Access } from './access.ts';
 import {
   caCertificate,
@@ -21,7 +21,7 @@ import {
   hasBootstrapPod,
   hasOwnBackupClaim,
   hasSecondaryCheck,
-} from '../../node/src/cluster-config/kit-file.ts';
+} from '../../node/src/operations/cluster-config/kit-file.ts';
 import { kitConfigMap } from './config-map.ts';
 import type { Manifest } from './manifest.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from './monitoring.ts';

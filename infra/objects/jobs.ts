@@ -1,13 +1,13 @@
 // The backup CronJobs, and the Jobs that bind the backup volume and check the image.
-import { OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
+import { OUTLIVES_RELEASE } from '../../node/src/operations/kubernetes/run-time-objects.ts';
 import { backupPodSpec } from './backup-pod.ts';
 import { identityLabels } from './cloud-credentials.ts';
-import { BACKUP_VOLUME_PATH } from '../../node/src/cluster-config/kit-file.ts';
+import { BACKUP_VOLUME_PATH } from '../../node/src/operations/cluster-config/kit-file.ts';
 import { jobHash } from './kit-json.ts';
 import { metadataOf, namesOf } from './names.ts';
 import { container, cronSpec, podTemplate, mount, podSpec } from './pods.ts';
-import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
-import { quotaSteps, resourcesOf } from '../../node/src/cluster-config/sizing.ts';
+import { withoutEmpty } from '../../node/src/operations/kubernetes/without-empty.ts';
+import { quotaSteps, resourcesOf } from '../../node/src/operations/cluster-config/sizing.ts';
 import type { JobSpec, Manifest, Metadata, PodSpec, VolumeMount } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 

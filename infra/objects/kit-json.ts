@@ -1,7 +1,7 @@
 // kit.json, the jobs' configuration file, and the hash that creates a new Job when it changes.
 import { createHash } from 'node:crypto';
-import { jobSettingsOf } from '../../node/src/cluster-config/job-settings.ts';
-import { configurationId } from '../../node/src/kubernetes/reconciler-status.ts';
+import { jobSettingsOf } from '../../node/src/operations/cluster-config/job-settings.ts';
+import { configurationId } from '../../node/src/operations/kubernetes/reconciler-status.ts';
 import type { ClusterSetup } from './types.ts';
 
 /** Members reload this file when it changes. It is written as JSON, which is valid YAML. */

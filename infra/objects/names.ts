@@ -1,11 +1,11 @@
 // Names and labels of a cluster's objects. Members, jobs and users look objects up by these names.
-import { VERSION } from '../../node/src/cluster-config/index.ts';
-import { mountedSecret } from '../../node/src/cluster-config/kit-file.ts';
-import { bootstrapName } from '../../node/src/kubernetes/bootstrap-deployment.ts';
-import { statusConfigMap } from '../../node/src/kubernetes/reconciler-status.ts';
-import type { Release } from '../../node/src/kubernetes/index.ts';
-import type { CommonMetadata } from '../../node/src/kubernetes/run-time-objects.ts';
-import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
+import { VERSION } from '../../node/src/operations/cluster-config/index.ts';
+import { mountedSecret } from '../../node/src/operations/cluster-config/kit-file.ts';
+import { bootstrapName } from '../../node/src/operations/kubernetes/bootstrap-deployment.ts';
+import { statusConfigMap } from '../../node/src/operations/kubernetes/reconciler-status.ts';
+import type { Release } from '../../node/src/operations/kubernetes/index.ts';
+import type { CommonMetadata } from '../../node/src/operations/kubernetes/run-time-objects.ts';
+import { withoutEmpty } from '../../node/src/operations/kubernetes/without-empty.ts';
 import type { Metadata } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 

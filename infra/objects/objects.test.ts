@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { parseKitFile } from '../../node/src/cluster-config/kit-reader.ts';
+import { parseKitFile } from '../../node/src/operations/cluster-config/kit-reader.ts';
 import {
   clusterSchema,
   type ClusterConfigInput,
   VERSION,
-} from '../../node/src/cluster-config/index.ts';
+} from '../../node/src/operations/cluster-config/index.ts';
 import { clusterObjects, type JsonObject, type KubernetesObject } from './index.ts';
 import { canonicalJson } from './kit-json.ts';
 

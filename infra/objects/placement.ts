@@ -1,14 +1,14 @@
 // Spreads members over zones and nodes. See docs/design/kubernetes.md#placement.
-import { MAX_MEMBERS } from '../../node/src/kubernetes/addresses.ts';
+import { MAX_MEMBERS } from '../../node/src/operations/kubernetes/addresses.ts';
 import {
   NODE_LABEL,
   SPARE_LABEL,
   SPREAD_EXEMPT_LABEL,
   ZONE_LABEL,
-} from '../../node/src/kubernetes/placement-labels.ts';
+} from '../../node/src/operations/kubernetes/placement-labels.ts';
 import { selectorOf } from './names.ts';
 import { verbatim } from './pods.ts';
-import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
+import { withoutEmpty } from '../../node/src/operations/kubernetes/without-empty.ts';
 import type { PodSpec, SpreadConstraint } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 

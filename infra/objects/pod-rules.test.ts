@@ -6,8 +6,8 @@ import {
   clusterSchema,
   type ClusterConfig,
   type ClusterConfigInput,
-} from '../../node/src/cluster-config/index.ts';
-import { OWN_POD_FIELDS } from '../../node/src/cluster-config/pod-spec.ts';
+} from '../../node/src/operations/cluster-config/index.ts';
+import { OWN_POD_FIELDS } from '../../node/src/operations/cluster-config/pod-spec.ts';
 import { clusterObjects, type Manifest } from './index.ts';
 import { imageCheckJob } from './jobs.ts';
 import type { PodTemplate } from './manifest.ts';

@@ -1,9 +1,9 @@
 // The definition that every pod is built from: the restricted security profile, the image, probes,
 // priority and mounts.
-import { PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
-import { quantityValue, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import { PROBE_PORT } from '../../node/src/operations/kubernetes/addresses.ts';
+import { quantityValue, type ClusterConfig } from '../../node/src/operations/cluster-config/index.ts';
 import { imageOf, namesOf, podLabels, type Component } from './names.ts';
-import { DISK, databaseDisk, memberResources } from '../../node/src/cluster-config/sizing.ts';
+import { DISK, databaseDisk, memberResources } from '../../node/src/operations/cluster-config/sizing.ts';
 import type {
   Container,
   CronJobSpec,
@@ -20,7 +20,7 @@ import type {
   VolumeProjection,
 } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
-import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
+import { withoutEmpty } from '../../node/src/operations/kubernetes/without-empty.ts';
 
 /** The image's user. */
 const USER_ID = 65_532;

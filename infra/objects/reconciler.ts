@@ -1,5 +1,5 @@
 // The reconciler, and the Jobs that request a check from it and wait for the result.
-import { resourcesOf } from '../../node/src/cluster-config/sizing.ts';
+import { resourcesOf } from '../../node/src/operations/cluster-config/sizing.ts';
 import { job } from './jobs.ts';
 import { kitJsonOf } from './kit-json.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';

@@ -1,7 +1,7 @@
 // The Deployments of point-in-time recovery: the archiver, and those that act when the cluster
 // has no data. None runs in the members' pods, so turning them on or off restarts no member, and
 // members never hold the destination's credentials.
-import { BOOTSTRAP_MEMBERS } from '../../node/src/kubernetes/bootstrap-deployment.ts';
+import { BOOTSTRAP_MEMBERS } from '../../node/src/operations/kubernetes/bootstrap-deployment.ts';
 import { backupPodSpec, claimAt, secretAt } from './backup-pod.ts';
 import { identityLabels } from './cloud-credentials.ts';
 import {
@@ -9,7 +9,7 @@ import {
   BOOTSTRAP_VOLUME_PATH,
   bootstrapClaimOf,
   hasSecondaryCheck,
-} from '../../node/src/cluster-config/kit-file.ts';
+} from '../../node/src/operations/cluster-config/kit-file.ts';
 import { jobHash, kitJsonOf } from './kit-json.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import { leavingFailedNodes, podTemplate } from './pods.ts';
@@ -66,7 +66,7 @@ export function bootstrapDeployment(setup: ClusterSetup): Manifest<'Deployment'>
   return deployment(setup, 'bootstrap', {
     pod,
     // No replicas: it starts with one pod and scales itself to zero
-    // (node/src/kubernetes/bootstrap-deployment.ts).
+    // (node/src/operations/kubernetes/bootstrap-deployment.ts).
     spec: { strategy: { type: 'Recreate' } },
     settings: { backup, bootstrap },
   });

@@ -1,7 +1,7 @@
 // The rollout gate: a Deployment that makes Helm, Flux and Argo CD wait for the members' rollout.
 // Its pod is never scheduled, so it is not ready until the reconciler scales it to zero
-// (node/src/kubernetes/rollout-gate.ts).
-import { ROLLOUT_GATE } from '../../node/src/kubernetes/rollout-fields.ts';
+// (node/src/operations/kubernetes/rollout-gate.ts).
+import { ROLLOUT_GATE } from '../../node/src/operations/kubernetes/rollout-fields.ts';
 import { versionContainer } from './jobs.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import { podSpec, podTemplate } from './pods.ts';

@@ -4,12 +4,12 @@ import {
   clusterSchema,
   warningsOf,
   type ClusterConfigInput,
-} from '../../node/src/cluster-config/index.ts';
-import { localEffectOf } from '../../node/src/cluster-config/local-keys.ts';
+} from '../../node/src/operations/cluster-config/index.ts';
+import { localEffectOf } from '../../node/src/operations/cluster-config/local-keys.ts';
 import { alertsOf } from './alerts.ts';
 import { clusterObjects } from './index.ts';
 import { backupCronJob, secondaryCronJob } from './jobs.ts';
-import { parseKitFile } from '../../node/src/cluster-config/kit-reader.ts';
+import { parseKitFile } from '../../node/src/operations/cluster-config/kit-reader.ts';
 import { kitJsonOf } from './kit-json.ts';
 import { destinationPolicy } from './network-policy.ts';
 import { bootstrapDeployment, secondaryCheckDeployment } from './recovery.ts';

@@ -1,7 +1,7 @@
 // Services for peer discovery and for clients.
-import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
+import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/operations/kubernetes/addresses.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
-import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
+import { withoutEmpty } from '../../node/src/operations/kubernetes/without-empty.ts';
 import type { Manifest, ServicePort, Metadata } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 

@@ -3,7 +3,7 @@ import {
   checkKubernetesConfig,
   clusterSchema,
   type ClusterConfigInput,
-} from '../../node/src/cluster-config/index.ts';
+} from '../../node/src/operations/cluster-config/index.ts';
 import { networkPolicy } from './network-policy.ts';
 import { archiveDeployment } from './recovery.ts';
 import { memberTemplate, statefulSet } from './stateful-set.ts';

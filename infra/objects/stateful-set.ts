@@ -1,6 +1,6 @@
 // The members' StatefulSet. The pod template does not depend on the member count, TLS mode, CA or
 // backups, so those can change without a restart.
-import { COMMON_METADATA, OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
+import { COMMON_METADATA, OUTLIVES_RELEASE } from '../../node/src/operations/kubernetes/run-time-objects.ts';
 import {
   DEFAULT_PROOF_SECONDS,
   DEFAULT_START_TIMEOUT_SECONDS,
@@ -11,14 +11,14 @@ import {
   TEMPLATE_CHECKSUM,
   TRIAL_RESOURCES,
   USER_PARTITION,
-} from '../../node/src/kubernetes/rollout-fields.ts';
-import { LEADER_ZONES } from '../../node/src/kubernetes/leader-zones.ts';
-import { hasStandby } from '../../node/src/cluster-config/standby-source.ts';
-import { ARCHIVES, DISCARD_SUCCESSOR, PROMOTE } from '../../node/src/kubernetes/standby.ts';
-import { STORAGE_GENERATION } from '../../node/src/kubernetes/volume-marks.ts';
-import { auditFlags, compactionFlags, quotaBytes } from '../../node/src/cluster-config/index.ts';
+} from '../../node/src/operations/kubernetes/rollout-fields.ts';
+import { LEADER_ZONES } from '../../node/src/operations/kubernetes/leader-zones.ts';
+import { hasStandby } from '../../node/src/operations/cluster-config/standby-source.ts';
+import { ARCHIVES, DISCARD_SUCCESSOR, PROMOTE } from '../../node/src/operations/kubernetes/standby.ts';
+import { STORAGE_GENERATION } from '../../node/src/operations/kubernetes/volume-marks.ts';
+import { auditFlags, compactionFlags, quotaBytes } from '../../node/src/operations/cluster-config/index.ts';
 import { AUDIT_POLICY, canonicalJson, jobHash } from './kit-json.ts';
-import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
+import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/operations/kubernetes/addresses.ts';
 import { commonOf, metadataOf, namesOf, selectorOf } from './names.ts';
 import {
   certificateSource,
@@ -35,11 +35,11 @@ import {
   verbatim,
   withDisk,
 } from './pods.ts';
-import { CHECKS_BACKUPS } from '../../node/src/kubernetes/bootstrap-deployment.ts';
-import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
+import { CHECKS_BACKUPS } from '../../node/src/operations/kubernetes/bootstrap-deployment.ts';
+import { withoutEmpty } from '../../node/src/operations/kubernetes/without-empty.ts';
 import { memberPlacement } from './placement.ts';
 import { sourceAccess } from './standby.ts';
-import { memberResources, quotaSteps, resourcesOf } from '../../node/src/cluster-config/sizing.ts';
+import { memberResources, quotaSteps, resourcesOf } from '../../node/src/operations/cluster-config/sizing.ts';
 import type {
   ClaimTemplate,
   Container,
@@ -87,7 +87,7 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
       podManagementPolicy: 'Parallel',
       minReadySeconds: 2,
       // This partition stops the controller from replacing pods. The reconciler replaces them
-      // (node/src/reconcile/rollout).
+      // (node/src/operations/reconcile/rollout).
       updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: HELD_PARTITION } },
       persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
       selector: { matchLabels: selectorOf(setup, 'member') },

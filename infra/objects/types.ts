@@ -1,6 +1,6 @@
 // Kubernetes objects as plain data. The Pulumi program registers them, and tests compare the chart
 // with them.
-import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import type { ClusterConfig } from '../../node/src/operations/cluster-config/index.ts';
 import type { Metadata } from './manifest.ts';
 
 type Json = string | number | boolean | null | readonly Json[] | JsonObject;

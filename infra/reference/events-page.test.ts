@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { EVENT_REASONS } from '../../node/src/kubernetes/index.ts';
+import { EVENT_REASONS } from '../../node/src/operations/kubernetes/index.ts';
 import { EVENTS_PAGE, eventsPage } from './events-page.ts';
 
 test('docs/reference/events.md is up to date (npm run generate)', () => {

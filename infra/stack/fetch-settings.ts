@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
-import { messageOf } from '../../node/src/base/index.ts';
+import { messageOf } from '../../node/src/foundation/base/index.ts';
 
 /** From `pulumi stack history --json`. */
 interface Update {

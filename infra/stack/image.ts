@@ -1,7 +1,7 @@
 // Where a stack's image comes from: its own build, another stack, or the image settings.
 import { isAbsolute, join } from 'node:path';
 import * as pulumi from '@pulumi/pulumi';
-import { messageOf } from '../../node/src/base/index.ts';
+import { messageOf } from '../../node/src/foundation/base/index.ts';
 import { BinnacleImage, type ImageArgs } from '../components/index.ts';
 import { repositoryOf } from '../objects/names.ts';
 import { buildArgsOf, loadsIntoKind, pullPolicyOnKind, type StackSettings } from './keys.ts';

@@ -2,15 +2,15 @@
 import { z } from 'zod';
 import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
-import { checkKubernetesConfig, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
-import { choice, flag, objectName, section, text } from '../../node/src/cluster-config/fields.ts';
-import { image } from '../../node/src/cluster-config/pods.ts';
+import { checkKubernetesConfig, type ClusterConfig } from '../../node/src/operations/cluster-config/index.ts';
+import { choice, flag, objectName, section, text } from '../../node/src/operations/cluster-config/fields.ts';
+import { image } from '../../node/src/operations/cluster-config/pods.ts';
 import {
   problemsOf,
   suggestion,
   type ConfigProblem,
-} from '../../node/src/cluster-config/problems.ts';
-import { clusterShape } from '../../node/src/cluster-config/shape.ts';
+} from '../../node/src/operations/cluster-config/problems.ts';
+import { clusterShape } from '../../node/src/operations/cluster-config/shape.ts';
 
 const GENERATED_CONTEXT = 'image';
 

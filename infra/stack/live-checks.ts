@@ -6,15 +6,15 @@ import { promisify } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
 import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
-import { clientEntries } from '../../node/src/cluster-config/clients.ts';
-import { claimSizeWarnings } from '../../node/src/cluster-config/store.ts';
-import { restartWarnings } from '../../node/src/cluster-config/tls.ts';
+import { clientEntries } from '../../node/src/operations/cluster-config/clients.ts';
+import { claimSizeWarnings } from '../../node/src/operations/cluster-config/store.ts';
+import { restartWarnings } from '../../node/src/operations/cluster-config/tls.ts';
 import {
   rotationKindText,
   usedGeneration,
   usedGenerationText,
   type ObjectMeta,
-} from '../../node/src/kubernetes/index.ts';
+} from '../../node/src/operations/kubernetes/index.ts';
 import type { StackSettings } from './keys.ts';
 import { kubeconfigFiles } from '../components/workarounds/kubeconfig.ts';
 

@@ -8,15 +8,15 @@ import {
   type StatefulSet,
   type Workload,
   type WorkloadEvent,
-} from '../../node/src/kubernetes/index.ts';
-import { realClock } from '../../node/src/platform/index.ts';
+} from '../../node/src/operations/kubernetes/index.ts';
+import { realClock } from '../../node/src/foundation/platform/index.ts';
 import type { BinnacleCluster } from '../components/index.ts';
 import { isNodeProject } from '../components/workarounds/host.ts';
 import { failJob, fatalProblem } from '../components/workarounds/stuck-job.ts';
-import { Kubectl } from '../../node/src/kubectl/kubectl.ts';
-import { selectorOf } from '../../node/src/kubectl/member-pod.ts';
-import { podProblemPrinter, readable } from '../../node/src/kubectl/pod-watch.ts';
-import { gatherReconcilerState } from '../../node/src/kubectl/reconciler-state.ts';
+import { Kubectl } from '../../node/src/tools/kubectl/kubectl.ts';
+import { selectorOf } from '../../node/src/tools/kubectl/member-pod.ts';
+import { podProblemPrinter, readable } from '../../node/src/tools/kubectl/pod-watch.ts';
+import { gatherReconcilerState } from '../../node/src/tools/kubectl/reconciler-state.ts';
 import type { StackSettings } from './keys.ts';
 import { componentOf, currentStep, membersLine, runningJobs } from './steps.ts';
 

@@ -11,9 +11,9 @@ import {
   type CaptureOptions,
   type Registration,
 } from '../components/testing/capture.ts';
-import { VERSION } from '../../node/src/cluster-config/index.ts';
+import { VERSION } from '../../node/src/operations/cluster-config/index.ts';
 import { deploy } from './program.ts';
-import { clusterShape } from '../../node/src/cluster-config/shape.ts';
+import { clusterShape } from '../../node/src/operations/cluster-config/shape.ts';
 import { outputsOf } from './outputs.ts';
 
 vi.mock('./outputs.ts', { spy: true });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { testStatus } from '../../node/src/kubernetes/testing/status.ts';
+import { testStatus } from '../../node/src/operations/kubernetes/testing/status.ts';
 import { currentStep } from './steps.ts';
 
 const status = testStatus({

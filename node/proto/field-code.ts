@@ -1,6 +1,6 @@
 // Generates the code that sizes, writes and reads one field of a message.
 import type protobuf from 'protobufjs';
-import { camelCase } from '../src/wire/camel-case.ts';
+import { camelCase } from '../src/foundation/wire/camel-case.ts';
 
 const wordsOf = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 

@@ -1,4 +1,4 @@
-// Generates src/wire/gen/*.ts from the .proto files in this directory: one module of interfaces and
+// Generates src/foundation/wire/gen/*.ts from the .proto files in this directory: one module of interfaces and
 // codecs per file, plus the field tables for the JSON mapping. Run it with `npm run generate`. The
 // output is committed, so builds do not need it.
 //
@@ -8,12 +8,12 @@ import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import protobuf from 'protobufjs';
-import { camelCase } from '../src/wire/camel-case.ts';
+import { camelCase } from '../src/foundation/wire/camel-case.ts';
 import { jsonFieldsText } from './json-fields.ts';
 import { messageField, scalar, scalarField, withoutOthers, type Scalar } from './field-code.ts';
 
 const PROTO_DIR = fileURLToPath(new URL('.', import.meta.url));
-const OUT_DIR = fileURLToPath(new URL('../src/wire/gen/', import.meta.url));
+const OUT_DIR = fileURLToPath(new URL('../src/foundation/wire/gen/', import.meta.url));
 
 interface Parsed {
   readonly file: string;

@@ -1,4 +1,4 @@
-// Generates node/src/console/kubernetes/tables.ts, the field tables of the Kubernetes API, from its
+// Generates node/src/tools/console/kubernetes/tables.ts, the field tables of the Kubernetes API, from its
 // .proto files and Go struct tags.
 //
 //   node node/proto/kubernetes.ts 0.37.2      (needs Go, which fetches the two modules)
@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import protobuf from 'protobufjs';
 
-const TABLES = fileURLToPath(new URL('../src/console/kubernetes/tables.ts', import.meta.url));
+const TABLES = fileURLToPath(new URL('../src/tools/console/kubernetes/tables.ts', import.meta.url));
 /** Packages, and `meta` types among the fixtures, that are never stored in etcd. */
 const LEFT_OUT = /^(admission|authentication|authorization|imagepolicy|apidiscovery)\./;
 const OF_META = /core\.v1\.(API\w+|\w+Options|Status|WatchEvent)\./;
@@ -145,7 +145,7 @@ ${tables.map(({ name, text }) => `${JSON.stringify(name)}: ${JSON.stringify(text
 );
 execFileSync('node_modules/.bin/prettier', ['--write', TABLES], { stdio: 'inherit' });
 
-const { decodeObject } = await import('../src/console/kubernetes/decode.ts');
+const { decodeObject } = await import('../src/tools/console/kubernetes/decode.ts');
 const examples = globSync('testdata/HEAD/*.pb', { cwd: api }).filter((one) => {
   return !LEFT_OUT.test(one.replace('testdata/HEAD/', '')) && !OF_META.test(one);
 });

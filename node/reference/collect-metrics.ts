@@ -3,16 +3,16 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Registry } from 'prom-client';
-import { NO_PROGRESS } from '../src/wire/standby-progress.ts';
-import { SILENT_LOGGER } from '../src/base/index.ts';
-import { registerMembershipMetrics, registerReplicaMetrics } from '../src/pod/metrics.ts';
-import { registerReconcilerMetrics } from '../src/pod/reconciler-metrics.ts';
-import { registerOutdatedClientMetrics } from '../src/server/metrics/certificate-metrics.ts';
-import { registerStandbyMetrics } from '../src/server/states/standby-port.ts';
-import { spaceCounters } from '../src/server/space/metrics.ts';
-import { buildConfig, type ServerConfig } from '../src/server-flags/index.ts';
-import { startMember } from '../src/server/index.ts';
-import { registerUsageMetrics } from '../src/policy/usage/metrics.ts';
+import { NO_PROGRESS } from '../src/foundation/wire/standby-progress.ts';
+import { SILENT_LOGGER } from '../src/foundation/base/index.ts';
+import { registerMembershipMetrics, registerReplicaMetrics } from '../src/operations/pod/metrics.ts';
+import { registerReconcilerMetrics } from '../src/operations/pod/reconciler-metrics.ts';
+import { registerOutdatedClientMetrics } from '../src/store/server/metrics/certificate-metrics.ts';
+import { registerStandbyMetrics } from '../src/store/server/states/standby-port.ts';
+import { spaceCounters } from '../src/store/server/space/metrics.ts';
+import { buildConfig, type ServerConfig } from '../src/store/server-flags/index.ts';
+import { startMember } from '../src/store/server/index.ts';
+import { registerUsageMetrics } from '../src/store/accounting/usage/metrics.ts';
 
 export interface MetricDescription {
   readonly name: string;

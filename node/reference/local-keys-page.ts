@@ -1,7 +1,7 @@
 // Generates the list of the keys in cluster.yaml that apply to a local cluster.
 import { z } from 'zod';
-import { clusterShape } from '../src/cluster-config/index.ts';
-import { localEffectOf } from '../src/cluster-config/local-keys.ts';
+import { clusterShape } from '../src/operations/cluster-config/index.ts';
+import { localEffectOf } from '../src/operations/cluster-config/local-keys.ts';
 
 function rowsOf(schema: z.core.JSONSchema._JSONSchema, path: readonly string[]): string[] {
   if (typeof schema === 'boolean') return [];

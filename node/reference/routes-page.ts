@@ -1,7 +1,7 @@
 // Generates docs/reference/routes.md from the declarations of the routes.
-import { PEER_ROUTES, RAFT_ROUTES } from '../src/wire/peer-routes.ts';
-import { PROBE_ROUTES } from '../src/wire/probe-routes.ts';
-import type { Route } from '../src/wire/route.ts';
+import { PEER_ROUTES, RAFT_ROUTES } from '../src/foundation/wire/peer-routes.ts';
+import { PROBE_ROUTES } from '../src/foundation/wire/probe-routes.ts';
+import type { Route } from '../src/foundation/wire/route.ts';
 
 export const ROUTES_PAGE = new URL('../../docs/reference/routes.md', import.meta.url);
 
@@ -24,7 +24,7 @@ function table(routes: Record<string, Route>, ...more: (keyof typeof COLUMNS)[])
 
 export const routesPage = (): string => `# Peer and probe routes
 
-<!-- Generated from node/src/wire/peer-routes.ts and probe-routes.ts by \`npm run generate\`. -->
+<!-- Generated from node/src/foundation/wire/peer-routes.ts and probe-routes.ts by \`npm run generate\`. -->
 
 Members, jobs and commands call these routes. You may need them to read a log or an audit record, or to configure a proxy.
 

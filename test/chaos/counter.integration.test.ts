@@ -1,9 +1,9 @@
 // Clients on the surviving members increment a counter while the leader is killed again and again.
 // The counter is the version of a key, so a write that is applied twice shows as a gap.
 import { expect, onTestFinished, test } from 'vitest';
-import { utf8FromText } from '../../node/src/base/index.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
-import { KVService } from '../../node/src/wire/gen/rpc.ts';
+import { utf8FromText } from '../../node/src/foundation/base/index.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
+import { KVService } from '../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../support/caller.ts';
 import { startCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../node/src/client/index.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
 import { startCluster } from '../support/cluster.ts';
 import { mountFreezableDisk, unmount } from '../support/small-disk.ts';
 import { findLeader, moveLeaderTo } from './leadership.ts';

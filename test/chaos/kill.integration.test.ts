@@ -1,7 +1,7 @@
 // Kills and pauses members under load. No acknowledged write may be lost, and the history must be
 // linearizable. CHAOS_SECONDS extends the run.
 import { expect, test } from 'vitest';
-import { sleep } from '../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { distributionOf, findLeader, timeUntilServing } from './leadership.ts';
 import { repeat, restartOf, TEST_TIMEOUT_MS, underLoad } from './under-load.ts';
 

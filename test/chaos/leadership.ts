@@ -1,10 +1,10 @@
 // Finds the leader and measures failover time.
-import { Client } from '../../node/src/client/index.ts';
-import { MaintenanceService, type StatusResponse } from '../../node/src/wire/gen/rpc.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
+import { MaintenanceService, type StatusResponse } from '../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../support/caller.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';
-import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 
 const PROBE_INTERVAL_MS = 20;
 const PROBE_TIMEOUT_MS = 3_000;

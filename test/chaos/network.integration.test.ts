@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { SimRandom } from '../simulation/world/random.ts';
 import type { TestCluster } from '../support/cluster.ts';
-import { sleep } from '../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { findLeader } from './leadership.ts';
 import { BadNetwork, noBadNetwork, noTrafficControl } from './network/bad-network.ts';
 import { expectRunning, HEALTHY_MS, repeat, TEST_TIMEOUT_MS, underLoad } from './under-load.ts';

@@ -2,13 +2,13 @@
 // serves the reads that it received meanwhile (etcd #20418: a stale linearizable read).
 import type { ServiceError } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
-import { Client } from '../../node/src/client/index.ts';
-import { KVService, LeaseService } from '../../node/src/wire/gen/rpc.ts';
-import { textFromUtf8, utf8FromText } from '../../node/src/base/index.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
+import { KVService, LeaseService } from '../../node/src/foundation/wire/gen/rpc.ts';
+import { textFromUtf8, utf8FromText } from '../../node/src/foundation/base/index.ts';
 import { Caller } from '../support/caller.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';
-import { sleep } from '../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { findLeader, timeUntilServing } from './leadership.ts';
 import { expectRunning, HEALTHY_MS, repeat, TEST_TIMEOUT_MS, underLoad } from './under-load.ts';
 

@@ -1,13 +1,13 @@
 // Cuts power under load, on disks that lose unsynced data. Every acknowledged write must survive,
 // and every member must restart. CHAOS_SECONDS extends the run, and CHAOS_SEED replays it.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Client } from '../../node/src/client/index.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
 import { SimRandom } from '../simulation/world/random.ts';
-import { MaintenanceService } from '../../node/src/wire/gen/rpc.ts';
+import { MaintenanceService } from '../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../support/caller.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';
-import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { LossyDisks } from './disk/lossy-cluster.ts';
 import type { DiskFault } from './disk/lossy-disk.ts';
 import { NOTHING_SURVIVES } from './disk/rollback.ts';

@@ -1,7 +1,7 @@
 // Real members with --preferred-leader. Each test waits for the calm minute, so they run together.
 import { describe, test, type TestContext } from 'vitest';
-import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
-import { KVService } from '../../node/src/wire/gen/rpc.ts';
+import { eventually, sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
+import { KVService } from '../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../support/caller.ts';
 import { startCluster, type Place, type TestCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Client } from '../../node/src/client/index.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { LOGIN, TEST_MS, operate } from './advice/operator.ts';
 import { LossyDisks } from './disk/lossy-cluster.ts';
 import { compile, noCompiler } from './native/compile.ts';

@@ -1,11 +1,11 @@
 // Real members whose syncs are delayed. test/simulation/cluster/slow-disk.slow.test.ts checks the
 // latencies.
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../node/src/client/index.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
 import { startCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
-import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { LossyDisks } from './disk/lossy-cluster.ts';
 import { findLeader } from './leadership.ts';
 import { compile, noCompiler } from './native/compile.ts';

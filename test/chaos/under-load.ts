@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { startCluster, type ClusterOptions, type TestCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';
-import { sleep } from '../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { endsOf } from './judge/ends.ts';
 import { judge } from './judge/judge.ts';
 import { Load } from './load/load.ts';

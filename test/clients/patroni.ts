@@ -9,8 +9,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { Client } from '../../node/src/client/index.ts';
-import { freePorts } from '../../node/src/platform/testing/ports.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
+import { freePorts } from '../../node/src/foundation/platform/testing/ports.ts';
 import { findProgram } from '../support/paths.ts';
 import { Background } from '../support/process.ts';
 import { PLACES, type Aspect, type Place } from './outcomes.ts';

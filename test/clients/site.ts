@@ -1,8 +1,8 @@
 /** Three members in network namespaces, and all clients at once, through one fault at a time. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Client } from '../../node/src/client/index.ts';
-import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
+import { eventually, sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { FOLLOWER, LEADER, LOCAL } from '../bench/failures/faults.ts';
 import { leaderOf, moveLeaderTo } from '../bench/lib/leader.ts';
 import { BadNetwork } from '../chaos/network/bad-network.ts';

@@ -86,7 +86,7 @@ ports() {
   released_node -e 'require(process.argv[1])
     .freePortRange(Number(process.argv[2]))
     .then((port) => console.log(`${port}`))' \
-    "$MAIN/node/src/platform/testing/ports.ts" "$1"
+    "$MAIN/node/src/foundation/platform/testing/ports.ts" "$1"
 }
 
 # member CHECKOUT NAME CLIENT-PORT CLUSTER [FLAG...]: starts a member on NAME.etcd and sets $pid.

@@ -5,8 +5,8 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePortRange } from '../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { freePortRange } from '../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { install, type ClientName } from './client-libraries.ts';
 import { EtcdctlCluster } from '../support/etcdctl-cluster.ts';
 import { conformanceDirectory, scratchDirectory, serverBinary } from '../support/paths.ts';

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { Client, op } from '../../node/src/client/index.ts';
-import { TestServer } from '../../node/src/testing/index.ts';
+import { Client, op } from '../../node/src/foundation/client/index.ts';
+import { TestServer } from '../../node/src/tools/testing/index.ts';
 import { ConsolePage, missingBrowser, startBrowser } from './support/browser.ts';
 import { ConsoleProcess } from './support/console.ts';
 

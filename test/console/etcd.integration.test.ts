@@ -1,7 +1,7 @@
 // The console against a real etcd cluster.
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Client } from '../../node/src/client/index.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { oracle } from '../support/oracle.ts';
 import { ConsolePage, missingBrowser, startBrowser } from './support/browser.ts';

@@ -1,11 +1,11 @@
 // Export and import against a real member.
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { Client } from '../../node/src/client/index.ts';
-import { ClusterReads } from '../../node/src/console/cluster-reads.ts';
-import { importKeys, type UploadOptions } from '../../node/src/console/import.ts';
-import type { ImportLine } from '../../node/src/console/messages.ts';
-import { exportEntries } from '../../node/src/console/selection.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
+import { ClusterReads } from '../../node/src/tools/console/cluster-reads.ts';
+import { importKeys, type UploadOptions } from '../../node/src/tools/console/import.ts';
+import type { ImportLine } from '../../node/src/tools/console/messages.ts';
+import { exportEntries } from '../../node/src/tools/console/selection.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 
 const { signal } = new AbortController();

@@ -1,8 +1,8 @@
 // The console with a million keys, of which it must read only the visible ones.
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Client, op } from '../../node/src/client/index.ts';
-import { TestServer } from '../../node/src/testing/index.ts';
+import { Client, op } from '../../node/src/foundation/client/index.ts';
+import { TestServer } from '../../node/src/tools/testing/index.ts';
 import { ConsolePage, missingBrowser, startBrowser } from './support/browser.ts';
 import { ConsoleProcess } from './support/console.ts';
 

@@ -1,7 +1,7 @@
 // With one of three members left, the console shows that member's data and marks it as stale.
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Client } from '../../node/src/client/index.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { ConsolePage, missingBrowser, startBrowser } from './support/browser.ts';
 import { ConsoleProcess } from './support/console.ts';

@@ -2,7 +2,7 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { Client } from '../../node/src/client/index.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
 import { BINARY } from '../support/binary.ts';
 import { startCluster } from '../support/cluster.ts';
 import { scratchDirectory } from '../support/paths.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { Client } from '../../node/src/client/index.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
 import { startCluster } from '../support/cluster.ts';
 import { oracle } from '../support/oracle.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
@@ -10,7 +10,7 @@ import { ConsoleProcess } from './support/console.ts';
 import { browserTest, openWindow } from './support/fixture.ts';
 
 const binary = oracle('etcd-3.5');
-const LEASE = new URL('../../node/src/console/kubernetes/testdata/lease.pb', import.meta.url);
+const LEASE = new URL('../../node/src/tools/console/kubernetes/testdata/lease.pb', import.meta.url);
 
 if (binary === undefined) console.warn('skipped: run test/conformance/build-oracles.sh etcd-3.5');
 else

@@ -1,6 +1,6 @@
 // The console, `doctor` and `status` show the same state.
 import { expect } from 'vitest';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { createSites, startSites, type Site } from '../support/sites.ts';
 import { ConsoleProcess } from './support/console.ts';
 import { browserTest, openWindow } from './support/fixture.ts';

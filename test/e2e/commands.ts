@@ -1,5 +1,5 @@
 // Runs programs and waits for conditions, with limits that suit a busy machine.
-import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { run, type Outcome, type RunOptions } from '../support/process.ts';
 
 export const LIMIT_MS = 8 * 60_000;

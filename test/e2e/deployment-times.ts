@@ -2,7 +2,7 @@
 // release and this checkout, and writes the table. It needs an idle machine.
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { VERSION } from '../../node/src/cluster-config/version.ts';
+import { VERSION } from '../../node/src/operations/cluster-config/version.ts';
 import { imageTag } from './cluster/images.ts';
 import { NODES, onNode, prepareCluster, teardown } from './cluster/kind.ts';
 import { Namespace } from './cluster/namespace.ts';

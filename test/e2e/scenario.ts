@@ -2,7 +2,7 @@
 // The tests of a file run two at a time, because they spend much of it waiting.
 import { inspect } from 'node:util';
 import { afterAll, test, type TestOptions } from 'vitest';
-import { isFullRun } from '../../node/src/platform/testing/variants.ts';
+import { isFullRun } from '../../node/src/foundation/platform/testing/variants.ts';
 import { removeScratchDirectories } from '../support/paths.ts';
 import { prepareCluster } from './cluster/kind.ts';
 import { Namespace } from './cluster/namespace.ts';

@@ -1,6 +1,6 @@
 // What clients and the operator were told. Each write names the one that it has read, so the writes
 // form a tree, and one of them describes a whole state of the store. A loss is a fork of that tree.
-import type { ClientOptions } from '../../node/src/client/index.ts';
+import type { ClientOptions } from '../../node/src/foundation/client/index.ts';
 import { must } from './invariants.ts';
 
 export interface Write {

@@ -1,6 +1,6 @@
 // How the operator deploys settings, and reacts to what the product prints.
 import { inspect } from 'node:util';
-import { Client } from '../../node/src/client/index.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
 import { must, until } from './invariants.ts';
 import { PERMISSIONS, type Result, type Settings, type Site } from './site.ts';
 import type { World } from './world.ts';

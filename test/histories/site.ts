@@ -1,5 +1,5 @@
 // A cluster as its operator sees it. A driver deploys the settings, and runs the commands.
-import type { ClientOptions } from '../../node/src/client/index.ts';
+import type { ClientOptions } from '../../node/src/foundation/client/index.ts';
 import type { Setup, SiteName } from './history.ts';
 import { must } from './invariants.ts';
 import type { Backup, Credential, Store, Write } from './model.ts';

@@ -12,9 +12,9 @@ import { sourceOf } from '../../images/source.ts';
 import { tarEntries } from '../../images/tar.ts';
 import { withoutNotice } from '../../images/testing/notices.ts';
 import { oracle, repositoryDirectory } from '../support/paths.ts';
-import { freePorts } from '../../node/src/platform/testing/ports.ts';
+import { freePorts } from '../../node/src/foundation/platform/testing/ports.ts';
 import { Background, run } from '../support/process.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import type { Report } from '../support/report.ts';
 
 const TIMEOUT_MS = 60 * 60_000;

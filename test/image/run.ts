@@ -19,8 +19,8 @@ import {
   repositoryDirectory,
   scratchDirectory,
 } from '../support/paths.ts';
-import { freePorts } from '../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { freePorts } from '../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { run } from '../support/process.ts';
 import { Report } from '../support/report.ts';
 import { Image, type Container } from './container.ts';

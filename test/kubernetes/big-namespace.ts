@@ -1,6 +1,6 @@
 /** Lists, watches, compacts and deletes a namespace with 2,000 ConfigMaps. */
 import assert from 'node:assert/strict';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import type { Report } from '../support/report.ts';
 import { compactionIntervalMs, type Kubernetes } from './control-plane.ts';
 import { configMapName, configMaps, namespace } from './manifests.ts';

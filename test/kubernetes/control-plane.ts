@@ -1,7 +1,7 @@
 // A kind cluster of three nodes with an external store.
 import { join } from 'node:path';
 import { Background, run, type RunOptions } from '../support/process.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { succeed } from '../e2e/commands.ts';
 import { repositoryDirectory } from '../support/paths.ts';
 import { IMAGE } from './manifests.ts';

@@ -5,7 +5,7 @@
  * unless they are on PATH.
  */
 import assert from 'node:assert/strict';
-import type { ClusterConfigInput } from '../../node/src/cluster-config/index.ts';
+import type { ClusterConfigInput } from '../../node/src/operations/cluster-config/index.ts';
 import { removeScratchDirectories, scratchDirectory } from '../support/paths.ts';
 import { killChildren } from '../support/process.ts';
 import { Report } from '../support/report.ts';

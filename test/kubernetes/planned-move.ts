@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { ApiServer, exitWithoutApiServer } from '../support/api-server.ts';
 import { removeScratchDirectories } from '../support/paths.ts';
 import { Report } from '../support/report.ts';

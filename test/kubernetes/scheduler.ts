@@ -1,7 +1,7 @@
 // An API server with the real scheduler, and nodes without kubelets for it to place member pods on.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterSchema, type ClusterConfigInput } from '../../node/src/cluster-config/index.ts';
+import { clusterSchema, type ClusterConfigInput } from '../../node/src/operations/cluster-config/index.ts';
 import { statefulSet } from '../../infra/objects/stateful-set.ts';
 import {
   KubernetesApi,
@@ -10,11 +10,11 @@ import {
   ZONE_LABEL,
   type Pod,
   type StatefulSet,
-} from '../../node/src/kubernetes/index.ts';
-import { freePorts } from '../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
-import { testKit } from '../../node/src/cluster-config/testing/kit.ts';
-import { sparePod } from '../../node/src/reconcile/volumes/own-pods.ts';
+} from '../../node/src/operations/kubernetes/index.ts';
+import { freePorts } from '../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
+import { testKit } from '../../node/src/operations/cluster-config/testing/kit.ts';
+import { sparePod } from '../../node/src/operations/reconcile/volumes/own-pods.ts';
 import { oracle } from '../support/paths.ts';
 import { Background } from '../support/process.ts';
 import { ApiServer, kubernetesProgram } from '../support/api-server.ts';

@@ -8,14 +8,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Client, optionsFromDirectory } from '../../node/src/client/index.ts';
+import { Client, optionsFromDirectory } from '../../node/src/foundation/client/index.ts';
 import {
   removeScratchDirectories,
   repositoryDirectory,
   scratchDirectory,
 } from '../support/paths.ts';
-import { freePorts } from '../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { freePorts } from '../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { run } from '../support/process.ts';
 import { Report } from '../support/report.ts';
 import { ApiServer, exitWithoutApiServer } from '../support/api-server.ts';

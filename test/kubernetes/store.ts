@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { succeed } from '../e2e/commands.ts';
 import { oracle, serverBinary } from '../support/paths.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { run, type Outcome } from '../support/process.ts';
 
 export interface Store {

@@ -3,7 +3,7 @@
  * leader dies.
  */
 import assert from 'node:assert/strict';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import type { Report } from '../support/report.ts';
 import type { Kubernetes } from './control-plane.ts';
 import { cronJob, deployment, namespace, statefulSet } from './manifests.ts';

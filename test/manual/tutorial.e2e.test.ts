@@ -1,5 +1,5 @@
 // The tutorial creates a kind cluster of its own.
-import { isFullRun } from '../../node/src/platform/testing/variants.ts';
+import { isFullRun } from '../../node/src/foundation/platform/testing/variants.ts';
 import { repeatableTest } from '../e2e/scenario.ts';
 import { play } from './reader.ts';
 import { tutorial } from './tutorial.ts';

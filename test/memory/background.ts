@@ -1,7 +1,7 @@
 // The scenario `background`: the members run their own tasks, alone and two at a time, while
 // clients write.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KVService } from '../../node/src/wire/gen/rpc.ts';
+import { KVService } from '../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
 import { callOf } from '../support/paced-client.ts';
 import { entriesOf, putAll } from './bulk.ts';

@@ -1,5 +1,5 @@
 // Writes many keys or revisions quickly, where their order does not matter.
-import { KVService } from '../../node/src/wire/gen/rpc.ts';
+import { KVService } from '../../node/src/foundation/wire/gen/rpc.ts';
 import { callOf, type Call, type Client } from '../support/paced-client.ts';
 import { inParallel, putOp } from '../support/requests.ts';
 import { LARGE_BYTES, keyOf, runsOf, valueOf, type Entry } from './data.ts';

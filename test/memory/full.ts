@@ -1,7 +1,7 @@
 // The scenario `full`: the members are filled until they reject writes, and then emptied. Writes
 // must resume as docs/alerts/memory-exhausted.md describes.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KVService, LeaseService } from '../../node/src/wire/gen/rpc.ts';
+import { KVService, LeaseService } from '../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
 import { TTL_SECONDS } from '../support/requests.ts';
 import { addUntilRejected, entriesOf, isLowOnMemory, putAll } from './bulk.ts';

@@ -1,7 +1,7 @@
 // Draws leases with keys, which are then listed, revoked or left to expire.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
-import { LeaseService } from '../../node/src/wire/gen/rpc.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
+import { LeaseService } from '../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
 import { CALL_TIMEOUT_MS, callOf } from '../support/paced-client.ts';
 import { TTL_SECONDS, inParallel } from '../support/requests.ts';

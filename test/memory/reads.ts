@@ -1,6 +1,6 @@
 // Draws the requests that return many keys and leave the data as it is.
-import * as rpc from '../../node/src/wire/gen/rpc.ts';
-import { ElectionService } from '../../node/src/wire/gen/v3election.ts';
+import * as rpc from '../../node/src/foundation/wire/gen/rpc.ts';
+import { ElectionService } from '../../node/src/foundation/wire/gen/v3election.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
 import { callOf, type Call } from '../support/paced-client.ts';
 import { nested, op, putOp } from '../support/requests.ts';

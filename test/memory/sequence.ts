@@ -1,6 +1,6 @@
 // The scenario `sequence`: different large operations follow each other without a pause, so that
 // each starts while the process still holds what the one before has used.
-import { KVService, LeaseService } from '../../node/src/wire/gen/rpc.ts';
+import { KVService, LeaseService } from '../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
 import { LEASE, SHAPES, drawEntries, spanOf, type Entry } from './data.ts';
 import { drawRead } from './reads.ts';

@@ -1,8 +1,8 @@
 // The steps of a scenario, and what must hold during and after each of them.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
-import { CALL_BYTES } from '../../node/src/rpc/memory/account.ts';
-import { KVService } from '../../node/src/wire/gen/rpc.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
+import { CALL_BYTES } from '../../node/src/store/rpc/memory/account.ts';
+import { KVService } from '../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
 import { callOf, within, type Client } from '../support/paced-client.ts';
 import { count } from '../support/tally.ts';

@@ -1,6 +1,6 @@
 // Draws many users who share roles with many permissions, and who then each read a key.
-import { Permission } from '../../node/src/wire/gen/auth.ts';
-import { AuthService, KVService } from '../../node/src/wire/gen/rpc.ts';
+import { Permission } from '../../node/src/foundation/wire/gen/auth.ts';
+import { AuthService, KVService } from '../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
 import { addUser, logIn } from '../support/accounts.ts';
 import { Client, callOf } from '../support/paced-client.ts';

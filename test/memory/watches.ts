@@ -1,5 +1,5 @@
 // Draws watchers of all keys, and checks that each receives all of its events.
-import * as rpc from '../../node/src/wire/gen/rpc.ts';
+import * as rpc from '../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
 import { callOf, type Call } from '../support/paced-client.ts';
 import {

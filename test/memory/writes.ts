@@ -1,5 +1,5 @@
 // Writes the keys, and draws the requests that then delete or overwrite each of them once.
-import * as rpc from '../../node/src/wire/gen/rpc.ts';
+import * as rpc from '../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
 import { callOf, type Call, type Client } from '../support/paced-client.ts';
 import { TTL_SECONDS, inParallel, nested, op, putOp } from '../support/requests.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { oracle } from '../support/paths.ts';
-import { freePorts } from '../../node/src/platform/testing/ports.ts';
+import { freePorts } from '../../node/src/foundation/platform/testing/ports.ts';
 import type { Report } from '../support/report.ts';
 import { runOrFail, type Project } from './project.ts';
 

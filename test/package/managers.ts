@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from '../../node/src/platform/testing/ports.ts';
+import { freePorts } from '../../node/src/foundation/platform/testing/ports.ts';
 import type { Report } from '../support/report.ts';
 import { packAddon, testHostNode, writeManifest } from './host.ts';
 import { Project, runOrFail } from './project.ts';

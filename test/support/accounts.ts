@@ -1,5 +1,5 @@
 // Creates users and logs them in.
-import { AuthService } from '../../node/src/wire/gen/rpc.ts';
+import { AuthService } from '../../node/src/foundation/wire/gen/rpc.ts';
 import { callOf, type Client } from './paced-client.ts';
 
 export const ROOT = 'root';

@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, type ClientHttp2Session } from 'node:http2';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { freePorts } from '../../node/src/platform/testing/ports.ts';
-import { sleep } from '../../node/src/platform/testing/waiting.ts';
+import { freePorts } from '../../node/src/foundation/platform/testing/ports.ts';
+import { sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { cacheDirectory, findProgram } from './paths.ts';
 import { Background, run } from './process.ts';
 

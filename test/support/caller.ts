@@ -1,7 +1,7 @@
 // Raw gRPC calls to one member, without retries or error translation, for testing its responses.
 import { readFileSync } from 'node:fs';
 import * as grpc from '@grpc/grpc-js';
-import { decode, encode, type Codec, type Method } from '../../node/src/wire/index.ts';
+import { decode, encode, type Codec, type Method } from '../../node/src/foundation/wire/index.ts';
 
 export interface CallerTls {
   readonly caFile: string;

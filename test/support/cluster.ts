@@ -4,14 +4,14 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../node/src/platform/testing/ports.ts';
+import { freePorts } from '../../node/src/foundation/platform/testing/ports.ts';
 import {
   makeCertificates,
   type CertificateFiles,
-} from '../../node/src/platform/testing/certificates.ts';
-import { memberFlags } from '../../node/src/platform/testing/member-flags.ts';
+} from '../../node/src/foundation/platform/testing/certificates.ts';
+import { memberFlags } from '../../node/src/foundation/platform/testing/member-flags.ts';
 import { TestMember, type Launch } from './member.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 
 /** Overrides where a member runs. The default is loopback and the cluster's directory. */
 export interface Place {

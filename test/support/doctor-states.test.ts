@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { STATES } from '../../node/src/status/states.ts';
+import { STATES } from '../../node/src/tools/status/states.ts';
 import { STATES_BY_FILE } from './doctor-states.ts';
 import { repositoryDirectory } from './paths.ts';
 

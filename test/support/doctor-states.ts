@@ -2,7 +2,7 @@
 // pass without doctor having reported one of them.
 import { relative } from 'node:path';
 import { afterAll, beforeEach, expect, type RunnerTestFile } from 'vitest';
-import type { StateCode } from '../../node/src/status/states.ts';
+import type { StateCode } from '../../node/src/tools/status/states.ts';
 import { repositoryDirectory } from './paths.ts';
 
 export const STATES_BY_FILE: Readonly<Record<string, readonly StateCode[]>> = {

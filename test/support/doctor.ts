@@ -1,7 +1,7 @@
 // Runs `binnacle doctor` against a test cluster.
 import type { TestCluster } from './cluster.ts';
 import { runBinnacle } from './run-binnacle.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 
 /** Waits until doctor fails with a member in this state, and returns the finding's text. */
 export function doctorFinding(

@@ -9,8 +9,8 @@ import {
   certificateFilesIn,
   makeCertificates,
   type CertificateFiles,
-} from '../../node/src/platform/testing/certificates.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+} from '../../node/src/foundation/platform/testing/certificates.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { TestCluster, type Place } from './cluster.ts';
 import type { TestMember } from './member.ts';
 import { oracle } from './paths.ts';

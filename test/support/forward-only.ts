@@ -2,7 +2,7 @@
 // data has gone back to before them.
 import * as fc from 'fast-check';
 import { expect } from 'vitest';
-import { Client, isEtcdError, type ClientOptions } from '../../node/src/client/index.ts';
+import { Client, isEtcdError, type ClientOptions } from '../../node/src/foundation/client/index.ts';
 
 const NAMES = ['ann', 'bob', 'eve'];
 const change = fc.record({

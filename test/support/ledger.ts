@@ -1,5 +1,5 @@
 // The writes that were acknowledged, and whether the store still has them.
-import type { Client, KeyValue } from '../../node/src/client/index.ts';
+import type { Client, KeyValue } from '../../node/src/foundation/client/index.ts';
 
 export interface Write {
   readonly key: string;

@@ -4,10 +4,10 @@ import { on, once } from 'node:events';
 import { Agent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { WebSocket } from 'ws';
-import { grpcMessage } from '../../node/src/rpc/testing/raw-client.ts';
-import { METHOD_MESSAGES } from '../../node/src/wire/gen/json-fields.ts';
-import { decode, encode, type Method } from '../../node/src/wire/index.ts';
-import { jsonFromMessage } from '../../node/src/wire/json/to-json.ts';
+import { grpcMessage } from '../../node/src/store/rpc/testing/raw-client.ts';
+import { METHOD_MESSAGES } from '../../node/src/foundation/wire/gen/json-fields.ts';
+import { decode, encode, type Method } from '../../node/src/foundation/wire/index.ts';
+import { jsonFromMessage } from '../../node/src/foundation/wire/json/to-json.ts';
 import { routeOf, type Transport } from './transports.ts';
 import { parseWithoutValues, type Message } from './tally.ts';
 

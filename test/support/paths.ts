@@ -8,7 +8,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { cacheDirectory } from '../../node/src/platform/testing/cache.ts';
+import { cacheDirectory } from '../../node/src/foundation/platform/testing/cache.ts';
 
 export const repositoryDirectory = resolve(import.meta.dirname, '../..');
 export const conformanceDirectory = join(repositoryDirectory, 'test/conformance');

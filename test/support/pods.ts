@@ -15,10 +15,10 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FakeApi } from '../../node/src/kubernetes/testing/fake-api.ts';
+import { FakeApi } from '../../node/src/operations/kubernetes/testing/fake-api.ts';
 import { BINARY } from './binary.ts';
 import { runBinnacle, type Outcome } from './run-binnacle.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 
 const NAME = 'store';
 const statefulSetsIn = (namespace: string) => `/apis/apps/v1/namespaces/${namespace}/statefulsets`;

@@ -1,5 +1,5 @@
 // Authentication with a user whose role covers one prefix.
-import { Client } from '../../node/src/client/index.ts';
+import { Client } from '../../node/src/foundation/client/index.ts';
 
 export const ROOT = { user: 'root', password: 'secret' } as const;
 /** Its role is also named `app`. */

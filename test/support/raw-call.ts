@@ -1,16 +1,16 @@
 // Makes one gRPC call frame by frame on its own connection, to show how the server ended it, which
 // gRPC libraries hide.
-import { pingFrame, resetFrame } from '../../node/src/rpc/h2/frames.ts';
-import { ErrorCode, Flag, FrameType } from '../../node/src/rpc/h2/protocol.ts';
+import { pingFrame, resetFrame } from '../../node/src/store/rpc/h2/frames.ts';
+import { ErrorCode, Flag, FrameType } from '../../node/src/store/rpc/h2/protocol.ts';
 import {
   REQUEST,
   RawClient,
   headersFrame,
   messageFrame,
   type Frame,
-} from '../../node/src/rpc/testing/raw-client.ts';
-import { KVService, PutRequest, WatchService } from '../../node/src/wire/gen/rpc.ts';
-import { encode } from '../../node/src/wire/index.ts';
+} from '../../node/src/store/rpc/testing/raw-client.ts';
+import { KVService, PutRequest, WatchService } from '../../node/src/foundation/wire/gen/rpc.ts';
+import { encode } from '../../node/src/foundation/wire/index.ts';
 
 type Headers = Readonly<Record<string, string>>;
 

@@ -1,5 +1,5 @@
 // Builds requests, and sends many of them.
-import * as rpc from '../../node/src/wire/gen/rpc.ts';
+import * as rpc from '../../node/src/foundation/wire/gen/rpc.ts';
 
 /** A lease with this TTL outlasts any test. */
 export const TTL_SECONDS = 86_400;

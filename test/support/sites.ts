@@ -4,10 +4,10 @@ import { get as getPlain } from 'node:http';
 import { get as getSecure } from 'node:https';
 import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import type { StandbyProgress } from '../../node/src/wire/standby-progress.ts';
-import { Client, optionsFromDirectory, type ClientOptions } from '../../node/src/client/index.ts';
-import { freePortRange } from '../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import type { StandbyProgress } from '../../node/src/foundation/wire/standby-progress.ts';
+import { Client, optionsFromDirectory, type ClientOptions } from '../../node/src/foundation/client/index.ts';
+import { freePortRange } from '../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { scratchDirectory, serverBinary } from './paths.ts';
 import { run } from './process.ts';
 

@@ -1,13 +1,13 @@
 // A stand-in for an OpenTelemetry collector.
 import * as grpc from '@grpc/grpc-js';
-import { decode, encode } from '../../node/src/wire/index.ts';
+import { decode, encode } from '../../node/src/foundation/wire/index.ts';
 import {
   ExportTraceServiceRequest,
   ExportTraceServiceResponse,
   type KeyValue,
   type Span,
-} from '../../node/src/wire/gen/otlp-trace.ts';
-import { eventually } from '../../node/src/platform/testing/waiting.ts';
+} from '../../node/src/foundation/wire/gen/otlp-trace.ts';
+import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 
 type Attributes = Readonly<Record<string, string | boolean | bigint | undefined>>;
 

@@ -1,7 +1,7 @@
 // The ways in which transactions share keys. The benchmark compares releases on them, and
 // test/integration/client/transaction-shapes.integration.test.ts bounds their runs per commit.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Transaction } from '../../node/src/client/index.ts';
+import type { Transaction } from '../../node/src/foundation/client/index.ts';
 
 /** @param caller the number of one of the concurrent callers */
 export type Shape = (tx: Transaction, caller: number) => Promise<unknown>;

@@ -6,9 +6,9 @@ import { Agent, request as httpsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
 import type { IncomingMessage } from 'node:http';
 import { WebSocket } from 'ws';
-import { encode, type Method } from '../../node/src/wire/index.ts';
-import { METHOD_MESSAGES } from '../../node/src/wire/gen/json-fields.ts';
-import { jsonFromMessage } from '../../node/src/wire/json/to-json.ts';
+import { encode, type Method } from '../../node/src/foundation/wire/index.ts';
+import { METHOD_MESSAGES } from '../../node/src/foundation/wire/gen/json-fields.ts';
+import { jsonFromMessage } from '../../node/src/foundation/wire/json/to-json.ts';
 import { Caller, type CallerTls } from './caller.ts';
 
 export const TRANSPORTS = ['grpc', 'json', 'websocket'] as const;

@@ -1,7 +1,7 @@
 // Keeps writing unique keys while the cluster changes, and records which writes were acknowledged.
 import assert from 'node:assert/strict';
-import type { Client } from '../../node/src/client/index.ts';
-import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
+import type { Client } from '../../node/src/foundation/client/index.ts';
+import { eventually, sleep } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { KEY_PREFIX, Ledger } from './ledger.ts';
 
 const LIMIT_MS = 120_000;

@@ -1,13 +1,13 @@
 // Every command of every program uses an argument or rejects it. The commands come from the
 // programs' own tables.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { ABOUT } from '../../node/src/cli/about.ts';
-import { maxArguments } from '../../node/src/terminal/arguments.ts';
-import { runProgram, type Program } from '../../node/src/terminal/commands.ts';
-import { parseLine } from '../../node/src/terminal/flags.ts';
-import { ENTRIES } from '../../node/src/cli/programs.ts';
-import { dispatch } from '../../node/src/cli/dispatch.ts';
-import { programFor } from '../../node/src/cli/kubectl-plugin.ts';
+import { ABOUT } from '../../node/src/tools/cli/about.ts';
+import { maxArguments } from '../../node/src/tools/terminal/arguments.ts';
+import { runProgram, type Program } from '../../node/src/tools/terminal/commands.ts';
+import { parseLine } from '../../node/src/tools/terminal/flags.ts';
+import { ENTRIES } from '../../node/src/tools/cli/programs.ts';
+import { dispatch } from '../../node/src/tools/cli/dispatch.ts';
+import { programFor } from '../../node/src/tools/cli/kubectl-plugin.ts';
 
 const loaded = await Promise.all(ENTRIES.map(async ({ load }) => (await load?.()) ?? ABOUT));
 const plugin = programFor(() => '');

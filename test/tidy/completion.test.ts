@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { ABOUT } from '../../node/src/cli/about.ts';
-import { completionScript } from '../../node/src/cli/completion/scripts.ts';
-import { completionTables } from '../../node/src/cli/completion/tables.ts';
+import { ABOUT } from '../../node/src/tools/cli/about.ts';
+import { completionScript } from '../../node/src/tools/cli/completion/scripts.ts';
+import { completionTables } from '../../node/src/tools/cli/completion/tables.ts';
 
 const script = completionScript('bash', await completionTables(ABOUT));
 const LINES = [

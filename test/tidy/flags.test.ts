@@ -1,8 +1,8 @@
 // A flag that is parsed but ignored would mislead its user.
 import { expect, test } from 'vitest';
-import { FLAG_SPECS } from '../../node/src/server-flags/flag-specs.ts';
+import { FLAG_SPECS } from '../../node/src/store/server-flags/flag-specs.ts';
 import { isTest, sources, textOf } from './tree.ts';
-import { buildConfig } from '../../node/src/server-flags/build-config.ts';
+import { buildConfig } from '../../node/src/store/server-flags/build-config.ts';
 
 test('every configuration field is used', () => {
   const names = Object.keys(buildConfig(new Map()));

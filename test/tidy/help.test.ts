@@ -1,11 +1,11 @@
 // Every command has complete help, and the reference pages generated from it are current.
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { commandGroups, referencePages } from '../../node/reference/command-pages.ts';
-import { runHelp } from '../../node/src/cli/about.ts';
-import { findCommand, type Example } from '../../node/src/terminal/commands.ts';
-import { commandHelp, wrap } from '../../node/src/terminal/help.ts';
-import { SERVER, serverHelp } from '../../node/src/cli/server-help.ts';
-import { FLAG_SPECS } from '../../node/src/server-flags/flag-specs.ts';
+import { runHelp } from '../../node/src/tools/cli/about.ts';
+import { findCommand, type Example } from '../../node/src/tools/terminal/commands.ts';
+import { commandHelp, wrap } from '../../node/src/tools/terminal/help.ts';
+import { SERVER, serverHelp } from '../../node/src/tools/cli/server-help.ts';
+import { FLAG_SPECS } from '../../node/src/store/server-flags/flag-specs.ts';
 import { checkRunnable } from './runnable.ts';
 import { textOf } from './tree.ts';
 import { commandsIn } from './typed-commands.ts';

@@ -460,8 +460,8 @@ test('there are no import cycles', () => {
 
 /** Files that are part of a cycle of type imports by design, and the reason. */
 const MUTUAL_TYPES = new Map([
-  ['node/src/client/client.ts', 'Client.session() and Session.client are both public'],
-  ['node/src/rpc/h2/connection.ts', 'a connection and its streams call each other for each frame'],
+  ['node/src/foundation/client/client.ts', 'Client.session() and Session.client are both public'],
+  ['node/src/store/rpc/h2/connection.ts', 'a connection and its streams call each other for each frame'],
 ]);
 
 test('product code has no cycles of type imports either', () => {

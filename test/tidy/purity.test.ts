@@ -35,68 +35,68 @@ const CALLS = new Map<string, Impurity>(
 /** A path that ends in a slash covers the directory. */
 const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] = [
   {
-    path: 'node/src/platform/',
+    path: 'node/src/foundation/platform/',
     may: ['clock', 'random', 'timer', 'turn', 'environment', 'output', 'exit'],
     because: 'it is the real clock, disk, random source and log output',
   },
   {
-    path: 'node/src/cli/',
+    path: 'node/src/tools/cli/',
     may: ['clock', 'timer', 'environment', 'output', 'exit'],
     because: 'it is the process that a person starts',
   },
   {
-    path: 'node/src/terminal/',
+    path: 'node/src/tools/terminal/',
     may: ['clock', 'timer', 'environment', 'output', 'exit'],
     because: 'it reads the flags of a process and writes its output',
   },
   {
-    path: 'node/src/status/',
+    path: 'node/src/tools/status/',
     may: ['clock', 'environment'],
     because: 'it times real members, and finds the pod that it runs in',
   },
   {
-    path: 'node/src/client/',
+    path: 'node/src/foundation/client/',
     may: ['clock', 'random', 'timer'],
     because:
       'it runs in other people’s processes: deadlines, backoff and the first endpoint are its own affair',
   },
   {
-    path: 'node/src/rpc/grpc/inflate.ts',
+    path: 'node/src/store/rpc/grpc/inflate.ts',
     may: ['environment'],
     because: "only the environment has the size of libuv's thread pool",
   },
   {
-    path: 'node/src/client/environment.ts',
+    path: 'node/src/foundation/client/environment.ts',
     may: ['environment'],
     because: 'a declared client receives its settings in variables',
   },
   {
-    path: 'node/src/console/',
+    path: 'node/src/tools/console/',
     may: ['clock', 'timer', 'random'],
     because: 'it is a page for a person, whose tabs need distinct job IDs, and its server',
   },
   {
-    path: 'node/src/backup/destinations/cloud-requests.ts',
+    path: 'node/src/operations/backup/destinations/cloud-requests.ts',
     may: ['clock', 'random'],
     because: 'its retries must not all reach a throttled service at once',
   },
   {
-    path: 'node/src/backup/',
+    path: 'node/src/operations/backup/',
     may: ['clock', 'timer', 'environment'],
     because: 'it is a tool that works with clusters, stores and processes of the real world',
   },
   {
-    path: 'node/src/kubeadm/pod-flags.ts',
+    path: 'node/src/operations/kubeadm/pod-flags.ts',
     may: ['environment'],
     because: 'BINNACLE_KUBERNETES_DIR selects the directory with the manifests',
   },
   {
-    path: 'node/src/recovery/',
+    path: 'node/src/operations/recovery/',
     may: ['clock', 'timer'],
     because: 'it waits for real clusters, and reports how long they took',
   },
   {
-    path: 'node/src/local/',
+    path: 'node/src/tools/local/',
     may: ['clock', 'timer', 'environment', 'output', 'exit'],
     because: 'it starts, watches and stops processes in real time',
   },
@@ -121,17 +121,17 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it shows what the Automation API tells',
   },
   {
-    path: 'node/src/kubectl/',
+    path: 'node/src/tools/kubectl/',
     may: ['clock', 'timer', 'environment', 'output', 'exit'],
     because: 'it works on clusters for somebody at a terminal',
   },
   {
-    path: 'node/src/takeover/',
+    path: 'node/src/tools/takeover/',
     may: ['clock', 'timer', 'environment', 'output', 'exit'],
     because: 'it replaces the pods of etcd for somebody at a terminal',
   },
   {
-    path: 'node/src/control-plane/',
+    path: 'node/src/tools/control-plane/',
     may: ['clock', 'timer', 'environment', 'output', 'exit'],
     because: 'it is the backup pod of a kubeadm node, and the recovery that an operator runs there',
   },
@@ -166,12 +166,12 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'the environment names the kubeconfig',
   },
   {
-    path: 'node/src/pki/self-signed.ts',
+    path: 'node/src/foundation/pki/self-signed.ts',
     may: ['clock'],
     because: 'certificates are valid in real time',
   },
   {
-    path: 'node/src/tls/tls-directory.ts',
+    path: 'node/src/store/tls/tls-directory.ts',
     may: ['timer'],
     because: 'it polls real files',
   },
@@ -181,37 +181,37 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it is a command',
   },
   {
-    path: 'node/src/kubernetes/access.ts',
+    path: 'node/src/operations/kubernetes/access.ts',
     may: ['environment'],
     because: 'Kubernetes tells a pod by variables where its API server is',
   },
   {
-    path: 'node/src/kubernetes/events.ts',
+    path: 'node/src/operations/kubernetes/events.ts',
     may: ['clock'],
     because: 'an Event says when it happened',
   },
   {
-    path: 'node/src/kubernetes/retry.ts',
+    path: 'node/src/operations/kubernetes/retry.ts',
     may: ['clock', 'random'],
     because: 'waits for a busy API server, a little longer or shorter than others do',
   },
   {
-    path: 'node/src/peer/http-client.ts',
+    path: 'node/src/store/peer/http-client.ts',
     may: ['timer'],
     because: 'the deadline of a dial belongs to its socket',
   },
   {
-    path: 'node/src/rpc/header-trace.ts',
+    path: 'node/src/store/rpc/header-trace.ts',
     may: ['output'],
     because: 'it shows header fields on stderr as Go’s server does',
   },
   {
-    path: 'node/src/rpc/h2/parked-connections.ts',
+    path: 'node/src/store/rpc/h2/parked-connections.ts',
     may: ['timer'],
     because: 'the wait of a parked connection belongs to its socket',
   },
   {
-    path: 'node/src/rpc/h2/sender.ts',
+    path: 'node/src/store/rpc/h2/sender.ts',
     may: ['turn'],
     because: 'one socket write takes what a whole turn of the event loop produced',
   },
@@ -251,12 +251,12 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it runs many simulations for a person at a terminal',
   },
   {
-    path: 'node/src/server/ports/client-ports.ts',
+    path: 'node/src/store/server/ports/client-ports.ts',
     may: ['environment'],
     because: 'GODEBUG=http2debug=2 asks for header fields to be shown',
   },
   {
-    path: 'node/src/server/ports/debug-vars.ts',
+    path: 'node/src/store/server/ports/debug-vars.ts',
     may: ['environment'],
     because: 'it shows the command line and the memory of the process',
   },

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ROUTES_PAGE, routesPage } from '../../node/reference/routes-page.ts';
-import { PEER_ROUTES, RAFT_ROUTES } from '../../node/src/wire/peer-routes.ts';
-import { PROBE_ROUTES } from '../../node/src/wire/probe-routes.ts';
+import { PEER_ROUTES, RAFT_ROUTES } from '../../node/src/foundation/wire/peer-routes.ts';
+import { PROBE_ROUTES } from '../../node/src/foundation/wire/probe-routes.ts';
 import { isTest, sources, textOf } from './tree.ts';
 
 const pathsOf = (...tables: Record<string, { readonly path: string }>[]): string[] =>

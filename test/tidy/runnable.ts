@@ -1,14 +1,14 @@
 // Checks that a documented command is valid: its program accepts the subcommand and flags, and its
 // files exist.
-import { ABOUT } from '../../node/src/cli/about.ts';
-import { findCommand, type Program } from '../../node/src/terminal/commands.ts';
-import { boolFlag, parseLine } from '../../node/src/terminal/flags.ts';
-import { ENTRIES } from '../../node/src/cli/programs.ts';
-import { parseCommandLine } from '../../node/src/base/index.ts';
-import { FLAG_SPECS } from '../../node/src/server-flags/flag-specs.ts';
+import { ABOUT } from '../../node/src/tools/cli/about.ts';
+import { findCommand, type Program } from '../../node/src/tools/terminal/commands.ts';
+import { boolFlag, parseLine } from '../../node/src/tools/terminal/flags.ts';
+import { ENTRIES } from '../../node/src/tools/cli/programs.ts';
+import { parseCommandLine } from '../../node/src/foundation/base/index.ts';
+import { FLAG_SPECS } from '../../node/src/store/server-flags/flag-specs.ts';
 import { IMAGE } from '../../images/options.ts';
 import { RELEASING } from '../../images/release/options.ts';
-import { programFor } from '../../node/src/cli/kubectl-plugin.ts';
+import { programFor } from '../../node/src/tools/cli/kubectl-plugin.ts';
 import { isTest, isThere, sources, textOf } from './tree.ts';
 import { commandsIn } from './typed-commands.ts';
 

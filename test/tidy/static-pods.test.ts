@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { nodeBackup } from '../../node/src/kubeadm/backup-settings.ts';
-import { parseLine } from '../../node/src/terminal/flags.ts';
-import { BACKUP_AGENT } from '../../node/src/cli/kubeadm/backup-agent.ts';
-import { manifestOf } from '../../node/src/control-plane/static-pods/generate.ts';
+import { nodeBackup } from '../../node/src/operations/kubeadm/backup-settings.ts';
+import { parseLine } from '../../node/src/tools/terminal/flags.ts';
+import { BACKUP_AGENT } from '../../node/src/tools/cli/kubeadm/backup-agent.ts';
+import { manifestOf } from '../../node/src/tools/control-plane/static-pods/generate.ts';
 
 const generate = (backup: object, more = {}): string =>
   manifestOf(JSON.stringify({ name: 'prod', backup: { enabled: true, ...backup }, ...more }), {

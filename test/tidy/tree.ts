@@ -35,8 +35,8 @@ export function isThere(path: string): boolean {
 }
 
 const isGenerated = (path: string): boolean =>
-  path.startsWith('node/src/wire/gen/') ||
-  path === 'node/src/cluster-config/kubernetes-fields.ts' ||
+  path.startsWith('node/src/foundation/wire/gen/') ||
+  path === 'node/src/operations/cluster-config/kubernetes-fields.ts' ||
   path === 'infra/components/args.ts';
 
 /** TypeScript written by hand. */

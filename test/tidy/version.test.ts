@@ -1,7 +1,7 @@
 // package.json states the version. Everything else reads it from there or is generated from it.
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { BINNACLE_VERSION } from '../../node/src/server-flags/index.ts';
+import { BINNACLE_VERSION } from '../../node/src/store/server-flags/index.ts';
 import { allFiles, isTest, ROOT, textOf } from './tree.ts';
 
 const versionOf = (path: string): string =>

@@ -1,12 +1,12 @@
-// Replays the transcripts of the store (node/src/storage/mvcc/testdata) on a real etcd and fails
+// Replays the transcripts of the store (node/src/store/storage/mvcc/testdata) on a real etcd and fails
 // where they differ. With --write it puts etcd's output into them instead. $ETCD names the binary.
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { runTranscript } from '../../node/src/storage/mvcc/testing/transcript.ts';
+import { runTranscript } from '../../node/src/store/storage/mvcc/testing/transcript.ts';
 import { oracle } from '../support/paths.ts';
 import { RealEtcd } from './real-etcd.ts';
 
-const directory = join(import.meta.dirname, '../../node/src/storage/mvcc/testdata');
+const directory = join(import.meta.dirname, '../../node/src/store/storage/mvcc/testdata');
 const binary = process.env['ETCD'] ?? oracle('etcd');
 const write = process.argv.includes('--write');
 

@@ -1,15 +1,15 @@
 // A real etcd on loopback, as a target for transcripts.
 import { credentials, Client } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
-import type { Event } from '../../node/src/wire/gen/kv.ts';
-import * as rpc from '../../node/src/wire/gen/rpc.ts';
-import { decode, encode } from '../../node/src/wire/index.ts';
-import type { Method } from '../../node/src/wire/index.ts';
+import type { Event } from '../../node/src/foundation/wire/gen/kv.ts';
+import * as rpc from '../../node/src/foundation/wire/gen/rpc.ts';
+import { decode, encode } from '../../node/src/foundation/wire/index.ts';
+import type { Method } from '../../node/src/foundation/wire/index.ts';
 import type {
   Read,
   TranscriptTarget,
   Write,
-} from '../../node/src/storage/mvcc/testing/transcript.ts';
+} from '../../node/src/store/storage/mvcc/testing/transcript.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 
 const NONE = new Uint8Array(0);

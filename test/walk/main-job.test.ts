@@ -1,5 +1,5 @@
 // A new user's first session, with real processes: start three members, write, read, watch, lose
-// the leader, stop, and restart. Edge cases are tested in node/src/local and test/integration.
+// the leader, stop, and restart. Edge cases are tested in node/src/tools/local and test/integration.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { Client, compare, op } from '../../node/src/client/index.ts';
-import { freePortRange } from '../../node/src/platform/testing/ports.ts';
+import { Client, compare, op } from '../../node/src/foundation/client/index.ts';
+import { freePortRange } from '../../node/src/foundation/platform/testing/ports.ts';
 
 const BINNACLE = fileURLToPath(new URL('../../node/bin/binnacle', import.meta.url));
 const STEP = { timeout: 300_000 };

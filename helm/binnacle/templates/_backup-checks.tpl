@@ -1,6 +1,6 @@
 {{- /*
 Checks of backup settings that need a lookup, or compare paths, places or sizes, as in
-node/src/cluster-config/backup-checks.ts.
+node/src/operations/cluster-config/backup-checks.ts.
 */}}
 {{- define "binnacle.checkArchive" -}}
 {{- $found := list }}

@@ -1,6 +1,6 @@
 {{- /*
 Reports all conflicts between keys at once, with the same messages as
-node/src/cluster-config/checks.ts.
+node/src/operations/cluster-config/checks.ts.
 */}}
 {{- define "binnacle.check" -}}
 {{- include "binnacle.checkUpgrade" . }}
@@ -26,7 +26,7 @@ node/src/cluster-config/checks.ts.
 {{- end }}
 {{- end }}
 
-{{- /* Applies the table of node/src/cluster-config/conflicts.ts. */}}
+{{- /* Applies the table of node/src/operations/cluster-config/conflicts.ts. */}}
 {{- define "binnacle.checkConflicts" -}}
 {{- $found := list }}
 {{- range $rule := .Files.Get "files/conflicts.json" | fromJsonArray }}
@@ -252,7 +252,7 @@ are listed only if none has this name, so a normal upgrade does not need the lis
 {{- end }}
 
 {{- /*
-Mirrors auditPathProblem in node/src/cluster-config/audit.ts: the innermost mount must be writable.
+Mirrors auditPathProblem in node/src/operations/cluster-config/audit.ts: the innermost mount must be writable.
 */}}
 {{- define "binnacle.checkAudit" -}}
 {{- $found := list }}

@@ -1,4 +1,4 @@
-{{- /* Mirrors node/src/cluster-config/client-checks.ts. */}}
+{{- /* Mirrors node/src/operations/cluster-config/client-checks.ts. */}}
 {{- define "binnacle.checkClients" -}}
 {{- $found := list }}
 {{- $earlier := list }}

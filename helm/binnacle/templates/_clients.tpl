@@ -1,6 +1,6 @@
 {{- /*
 The declared clients as a list, with defaults applied. Mirrors kitClientsOf in
-node/src/cluster-config/clients.ts.
+node/src/operations/cluster-config/clients.ts.
 */}}
 {{- define "binnacle.clients" -}}
 {{- $clients := list }}

@@ -1,5 +1,5 @@
 {{- /*
-Mirrors node/src/cluster-config/unknown-fields.ts. Returns the errors, and adds the warnings to the
+Mirrors node/src/operations/cluster-config/unknown-fields.ts. Returns the errors, and adds the warnings to the
 notes. It runs before the defaults are filled in, so a section may be missing.
 */}}
 {{- define "binnacle.checkFields" -}}

@@ -1,6 +1,6 @@
 {{- /*
 The generation of SETTING that the reconciler has recorded, such as "2" or "2 reverted". See
-node/src/kubernetes/generations.ts.
+node/src/operations/kubernetes/generations.ts.
 (list $ SETTING)
 */}}
 {{- define "binnacle.usedGeneration" -}}

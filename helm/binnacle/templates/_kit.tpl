@@ -1,6 +1,6 @@
 {{- /*
 kit.json, the jobs' configuration file, as JSON with sorted keys and no whitespace. Mirrors
-jobSettingsOf in node/src/cluster-config/job-settings.ts.
+jobSettingsOf in node/src/operations/cluster-config/job-settings.ts.
 */}}
 {{- define "binnacle.kit" -}}
 {{- $kit := dict }}
@@ -27,7 +27,7 @@ jobSettingsOf in node/src/cluster-config/job-settings.ts.
 
 {{- /*
 Copies the keys of TREE from VALUES to TARGET, with defaults, and without disabled entries and the
-settings of another `kind`. Mirrors select in node/src/cluster-config/job-settings.ts.
+settings of another `kind`. Mirrors select in node/src/operations/cluster-config/job-settings.ts.
 (list TARGET VALUES TREE)
 */}}
 {{- define "binnacle.select" -}}

@@ -27,7 +27,7 @@
 {{- toJson $resources }}
 {{- end }}
 
-{{- /* Mirrors tooLittleMemory in node/src/cluster-config/sizing.ts. */}}
+{{- /* Mirrors tooLittleMemory in node/src/operations/cluster-config/sizing.ts. */}}
 {{- define "binnacle.checkMemory" -}}
 {{- $found := list }}
 {{- range $path, $resources := dict

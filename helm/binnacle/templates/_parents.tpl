@@ -5,7 +5,7 @@ leaves commented out for that reason.
 
 Bitnami's keys stay in the values, because the parent chart reads them too. Translating a further
 key would change running releases, such as their CA, placement or claim template, so the notes list
-it instead (node/src/cluster-config/other-charts.ts). A protection is never only listed: see
+it instead (node/src/operations/cluster-config/other-charts.ts). A protection is never only listed: see
 _protections.tpl.
 */}}
 {{- define "binnacle.takeFromParent" -}}

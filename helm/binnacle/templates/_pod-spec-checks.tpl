@@ -1,4 +1,4 @@
-{{- /* Mirrors podSpecProblems in node/src/cluster-config/pod-spec.ts. */}}
+{{- /* Mirrors podSpecProblems in node/src/operations/cluster-config/pod-spec.ts. */}}
 {{- define "binnacle.checkPodSpec" -}}
 {{- $found := list }}
 {{- $fields := include "binnacle.withoutNulls" .Values.podSpec | fromJson }}

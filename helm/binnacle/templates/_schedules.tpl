@@ -1,5 +1,5 @@
 {{- /*
-Validates each schedule field, like node/src/cluster-config/cron.ts. The API server would reject it
+Validates each schedule field, like node/src/operations/cluster-config/cron.ts. The API server would reject it
 only midway through an installation.
 */}}
 

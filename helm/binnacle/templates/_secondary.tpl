@@ -1,4 +1,4 @@
-{{- /* The secondary backup destination, as in node/src/cluster-config/secondary.ts. */}}
+{{- /* The secondary backup destination, as in node/src/operations/cluster-config/secondary.ts. */}}
 {{- define "binnacle.hasSecondary" -}}
 {{- if and
       .Values.backup.enabled

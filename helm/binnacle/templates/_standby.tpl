@@ -1,4 +1,4 @@
-{{- /* A standby's source, as in node/src/cluster-config/standby-source.ts. */}}
+{{- /* A standby's source, as in node/src/operations/cluster-config/standby-source.ts. */}}
 {{- define "binnacle.hasStandby" -}}
 {{- if ne .Values.standby.from.destination.kind "none" }}true{{ end }}
 {{- end }}
@@ -77,7 +77,7 @@ The result is JSON with env, envFrom, volumes, volumeMounts and labels.
 {{- end }}
 {{- end }}
 
-{{- /* As standbyProblems and podBackupProblems in node/src/cluster-config/backup-checks.ts. */}}
+{{- /* As standbyProblems and podBackupProblems in node/src/operations/cluster-config/backup-checks.ts. */}}
 {{- define "binnacle.checkStandby" -}}
 {{- $found := list }}
 {{- $own := printf "%s/%s" .Release.Namespace (include "binnacle.fullname" .) }}

@@ -95,7 +95,7 @@ requests it. The StatefulSet's annotation keeps that size for upgrades.
 
 {{- /*
 The default quota, or the one that a parent chart gives etcd, becomes half of a volume that it does
-not fit. Mirrors defaultQuota in node/src/cluster-config/store.ts.
+not fit. Mirrors defaultQuota in node/src/operations/cluster-config/store.ts.
 */}}
 {{- define "binnacle.fitQuota" -}}
 {{- $storage := .Values.storage }}

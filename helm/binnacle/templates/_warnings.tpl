@@ -1,5 +1,5 @@
 {{- /*
-Warnings for valid but risky settings. Mirrors warningsOf in node/src/cluster-config/checks.ts.
+Warnings for valid but risky settings. Mirrors warningsOf in node/src/operations/cluster-config/checks.ts.
 */}}
 {{- define "binnacle.warnings" -}}
 {{- $urgent := list }}
@@ -130,7 +130,7 @@ Warnings for valid but risky settings. Mirrors warningsOf in node/src/cluster-co
 {{- toJson $found }}
 {{- end }}
 
-{{- /* Mirrors noEffectWarnings in node/src/cluster-config/no-effect.ts. */}}
+{{- /* Mirrors noEffectWarnings in node/src/operations/cluster-config/no-effect.ts. */}}
 {{- define "binnacle.noEffectWarnings" -}}
 {{- $found := list }}
 {{- $defaults := .Files.Get "files/defaults.json" | fromJson }}
@@ -160,7 +160,7 @@ Warnings for valid but risky settings. Mirrors warningsOf in node/src/cluster-co
 {{- list $value | toJson }}
 {{- end }}
 
-{{- /* Mirrors restartWarnings in node/src/cluster-config/tls.ts. */}}
+{{- /* Mirrors restartWarnings in node/src/operations/cluster-config/tls.ts. */}}
 {{- define "binnacle.restartWarning" -}}
 {{- $map := lookup "v1" "ConfigMap" .Release.Namespace
       (printf "%s-config" (include "binnacle.fullname" .)) | default dict }}

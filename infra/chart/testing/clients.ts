@@ -1,6 +1,6 @@
 // Configurations with declared clients, for comparing the chart with the schema and the Pulumi
 // program.
-import type { ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
+import type { ClusterConfigInput } from '../../../node/src/operations/cluster-config/index.ts';
 import type { Values } from './helm.ts';
 
 const permissions = [{ prefix: '/shop/', access: 'readwrite' as const }];

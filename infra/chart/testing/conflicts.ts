@@ -5,8 +5,8 @@ import {
   holds,
   type Condition,
   type Conflict,
-} from '../../../node/src/cluster-config/conflicts.ts';
-import { clusterShape } from '../../../node/src/cluster-config/index.ts';
+} from '../../../node/src/operations/cluster-config/conflicts.ts';
+import { clusterShape } from '../../../node/src/operations/cluster-config/index.ts';
 import { valuesAt, type Values } from './helm.ts';
 
 export const ALL_CONFLICTS = [...CONFLICTS, ...POD_CONFLICTS];

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { TestContext } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { isInstalled } from '../../../node/src/kubectl/kubectl.ts';
-import { cacheDirectory } from '../../../node/src/platform/testing/cache.ts';
+import { isInstalled } from '../../../node/src/tools/kubectl/kubectl.ts';
+import { cacheDirectory } from '../../../node/src/foundation/platform/testing/cache.ts';
 import type { KubernetesObject } from '../../objects/index.ts';
 
 const BUILT = join(cacheDirectory, 'bin/helm');

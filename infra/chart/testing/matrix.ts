@@ -1,6 +1,6 @@
 // Configurations for comparing the chart with infra/objects: each key on its own, plus pairwise
 // combinations of the settings that add or remove objects.
-import type { ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
+import type { ClusterConfigInput } from '../../../node/src/operations/cluster-config/index.ts';
 import { CLIENTS } from './clients.ts';
 import { derivedConfigurations } from './key-coverage.ts';
 import { RECOVERY } from './recovery.ts';

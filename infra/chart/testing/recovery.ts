@@ -1,6 +1,6 @@
 // Configurations with continuous archiving and bootstrap.from, for comparing the chart with the
 // Pulumi program.
-import type { ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
+import type { ClusterConfigInput } from '../../../node/src/operations/cluster-config/index.ts';
 
 const s3 = { bucket: 'backups', credentialsSecret: 'own-login' };
 const toS3 = { enabled: true, destination: { kind: 's3', s3 } } as const;

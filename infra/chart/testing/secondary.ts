@@ -1,5 +1,5 @@
 // Configurations with backup.secondary, for comparing the chart with the Pulumi program.
-import type { ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
+import type { ClusterConfigInput } from '../../../node/src/operations/cluster-config/index.ts';
 import { NAMESPACE } from './helm.ts';
 
 type Backup = NonNullable<ClusterConfigInput['backup']>;

@@ -1,5 +1,5 @@
 // Configurations of standby clusters, for comparing the chart with the Pulumi program.
-import type { ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
+import type { ClusterConfigInput } from '../../../node/src/operations/cluster-config/index.ts';
 
 const s3 = {
   bucket: 'backups',

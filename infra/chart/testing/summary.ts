@@ -1,7 +1,7 @@
 // What a release that was rendered with NOTES gives its members.
 import type { KubernetesObject, Manifest } from '../../objects/index.ts';
-import { parseKitFile } from '../../../node/src/cluster-config/kit-reader.ts';
-import type { KitFile } from '../../../node/src/cluster-config/index.ts';
+import { parseKitFile } from '../../../node/src/operations/cluster-config/kit-reader.ts';
+import type { KitFile } from '../../../node/src/operations/cluster-config/index.ts';
 
 export interface Summary {
   readonly kit: KitFile;

@@ -5,7 +5,7 @@
 // would delete the members before it replaces, say, a role that a pod annotation names.
 import { isDeepStrictEqual } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
-import type { ClusterConfig } from '../../../node/src/cluster-config/index.ts';
+import type { ClusterConfig } from '../../../node/src/operations/cluster-config/index.ts';
 import type { ClusterSetup, Manifest } from '../../objects/index.ts';
 import type { ClusterArgs } from '../args.ts';
 import { plainConfig, resolve, type Resolved } from './resolve.ts';

@@ -3,13 +3,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
 import type { z } from 'zod';
-import { withoutNulls } from '../../../node/src/cluster-config/fields.ts';
+import { withoutNulls } from '../../../node/src/operations/cluster-config/fields.ts';
 import {
   checkKubernetesConfig,
   type ClusterConfig,
-} from '../../../node/src/cluster-config/index.ts';
-import { problemsOf } from '../../../node/src/cluster-config/problems.ts';
-import { clusterShape } from '../../../node/src/cluster-config/shape.ts';
+} from '../../../node/src/operations/cluster-config/index.ts';
+import { problemsOf } from '../../../node/src/operations/cluster-config/problems.ts';
+import { clusterShape } from '../../../node/src/operations/cluster-config/shape.ts';
 import { clusterObjects, type ClusterSetup } from '../../objects/index.ts';
 import type { ClusterArgs } from '../args.ts';
 import { knownValue } from '../workarounds/known-value.ts';

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
 import { z } from 'zod';
-import { clusterShape } from '../../../node/src/cluster-config/shape.ts';
+import { clusterShape } from '../../../node/src/operations/cluster-config/shape.ts';
 import type { JsonSchema } from '../../chart/schema.ts';
 import { isMapping, type Path } from './paths.ts';
 

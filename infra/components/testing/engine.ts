@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { isInstalled } from '../../../node/src/kubectl/kubectl.ts';
+import { isInstalled } from '../../../node/src/tools/kubectl/kubectl.ts';
 
 const cache =
   process.env['PULUMI_CACHE'] ??

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as pulumi from '@pulumi/pulumi';
-import { Kubectl } from '../../../node/src/kubectl/kubectl.ts';
+import { Kubectl } from '../../../node/src/tools/kubectl/kubectl.ts';
 import type { Settings } from '../settings/index.ts';
 import { knownValue } from './known-value.ts';
 import { kubeconfigFiles } from './kubeconfig.ts';

@@ -3,7 +3,7 @@
 // already deployed. It uses only Pulumi's state, so it works in a preview.
 import type k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { volumesProblem } from '../../../node/src/cluster-config/store.ts';
+import { volumesProblem } from '../../../node/src/operations/cluster-config/store.ts';
 import type { Manifest } from '../../objects/index.ts';
 import { knownValue } from './known-value.ts';
 import type { Settings } from '../settings/index.ts';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { parse } from 'yaml';
-import { readTextFileSync } from '../../../node/src/platform/user-files.ts';
+import { readTextFileSync } from '../../../node/src/foundation/platform/user-files.ts';
 
 /**
  * Returns an error message, or undefined if the context exists or there is no kubeconfig.

@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import type k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import type { Kubectl } from '../../../node/src/kubectl/kubectl.ts';
+import type { Kubectl } from '../../../node/src/tools/kubectl/kubectl.ts';
 import type { Metadata } from '../../objects/manifest.ts';
 import { withKubectl } from './connection.ts';
 import { STORAGE_LABEL } from './existing.ts';

@@ -3,9 +3,9 @@
 // The outputs therefore stop waiting if such an object does not appear.
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
-import { kitClientsOf } from '../../../node/src/cluster-config/clients.ts';
+import { kitClientsOf } from '../../../node/src/operations/cluster-config/clients.ts';
 import type { ClusterSetup } from '../../objects/index.ts';
-import { hasBootstrapPod } from '../../../node/src/cluster-config/kit-file.ts';
+import { hasBootstrapPod } from '../../../node/src/operations/cluster-config/kit-file.ts';
 import { namesOf } from '../../objects/names.ts';
 import { bootstrapDeployment } from '../../objects/recovery.ts';
 import { memberTemplate } from '../../objects/stateful-set.ts';

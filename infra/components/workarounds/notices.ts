@@ -1,11 +1,11 @@
 // Pulumi shows nothing of a Job that succeeds. This prints what the reconcile Job has left for
 // later, or for people to do, and the result of a recovery.
 import * as pulumi from '@pulumi/pulumi';
-import { printable } from '../../../node/src/base/index.ts';
-import type { Kubectl } from '../../../node/src/kubectl/kubectl.ts';
-import { readable } from '../../../node/src/kubectl/pod-watch.ts';
-import { gatherReconcilerState } from '../../../node/src/kubectl/reconciler-state.ts';
-import { conditionLine, noticeLines } from '../../../node/src/kubernetes/index.ts';
+import { printable } from '../../../node/src/foundation/base/index.ts';
+import type { Kubectl } from '../../../node/src/tools/kubectl/kubectl.ts';
+import { readable } from '../../../node/src/tools/kubectl/pod-watch.ts';
+import { gatherReconcilerState } from '../../../node/src/tools/kubectl/reconciler-state.ts';
+import { conditionLine, noticeLines } from '../../../node/src/operations/kubernetes/index.ts';
 import { withKubectl } from './connection.ts';
 
 /**

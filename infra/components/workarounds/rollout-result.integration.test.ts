@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
-import { ROLLOUT_GATE, ROLLOUT_RESULT } from '../../../node/src/kubernetes/index.ts';
+import { ROLLOUT_GATE, ROLLOUT_RESULT } from '../../../node/src/operations/kubernetes/index.ts';
 import { BinnacleCluster } from '../index.ts';
 import { capture } from '../testing/capture.ts';
 

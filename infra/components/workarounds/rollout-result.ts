@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { printable } from '../../../node/src/base/index.ts';
-import type { Kubectl } from '../../../node/src/kubectl/kubectl.ts';
+import { printable } from '../../../node/src/foundation/base/index.ts';
+import type { Kubectl } from '../../../node/src/tools/kubectl/kubectl.ts';
 import {
   ROLLOUT_RESULT,
   USER_PARTITION,
@@ -13,7 +13,7 @@ import {
   type Deployment,
   type RolloutResult,
   type StatefulSet,
-} from '../../../node/src/kubernetes/index.ts';
+} from '../../../node/src/operations/kubernetes/index.ts';
 import type { Manifest } from '../../objects/index.ts';
 import { withKubectl } from './connection.ts';
 import { knownValue } from './known-value.ts';

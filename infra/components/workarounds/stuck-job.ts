@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import type { Kubectl } from '../../../node/src/kubectl/kubectl.ts';
-import { readable } from '../../../node/src/kubectl/pod-watch.ts';
+import type { Kubectl } from '../../../node/src/tools/kubectl/kubectl.ts';
+import { readable } from '../../../node/src/tools/kubectl/pod-watch.ts';
 import {
   isPermanent,
   podProblemLines,
@@ -12,8 +12,8 @@ import {
   type PodProblem,
   type Workload,
   type WorkloadEvent,
-} from '../../../node/src/kubernetes/index.ts';
-import { realClock } from '../../../node/src/platform/index.ts';
+} from '../../../node/src/operations/kubernetes/index.ts';
+import { realClock } from '../../../node/src/foundation/platform/index.ts';
 import type { Metadata } from '../../objects/manifest.ts';
 import { withKubectl } from './connection.ts';
 import { knownValue } from './known-value.ts';

@@ -1,5 +1,5 @@
 /** A control plane under the load of its nodes, and while its store loses the leader. */
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { leaderOf } from '../lib/leader.ts';
 import { memoryOf, startCpuMeter } from '../lib/measure.ts';
 import { median } from '../lib/statistics.ts';

@@ -1,5 +1,5 @@
 /** The writes of a cluster's nodes and pods, at their own pace, through kube-apiserver. */
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import type { ApiServer, Request } from '../../support/api-server.ts';
 
 export const RENEWAL_SECONDS = 10;

@@ -1,7 +1,7 @@
 // The counter of ../load/counter.go, with Binnacle's client. It takes the same flags.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 
 const text = { type: 'string', default: '' } as const;
 const { values } = parseArgs({

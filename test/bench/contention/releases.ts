@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startDelayingProxy } from '../../support/delaying-proxy.ts';
 import { repositoryDirectory } from '../../support/paths.ts';
 import { SHAPES, type Shape } from '../../support/transaction-shapes.ts';

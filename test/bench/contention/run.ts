@@ -8,7 +8,7 @@
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { run } from '../../support/process.ts';
 import { buildGenerators, loadBinary } from '../lib/generator.ts';

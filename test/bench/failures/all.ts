@@ -1,5 +1,5 @@
 /** A real kube-apiserver under a light load, while one of its store's three members has a fault. */
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { BadNetwork } from '../../chaos/network/bad-network.ts';
 import { EtcdctlCluster, type EtcdctlClusterOptions } from '../../support/etcdctl-cluster.ts';
 import type { ApiServer } from '../../support/api-server.ts';

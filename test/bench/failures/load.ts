@@ -1,6 +1,6 @@
 /** What the clients of kube-apiserver notice. Requests are sent when due, and are never retried. */
 import { randomUUID } from 'node:crypto';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import type { ApiServer, Request } from '../../support/api-server.ts';
 import { atRate, latenciesOf, LEASES, renewal, type Write } from '../apiserver/node-load.ts';
 import type { Sample } from '../lib/workload.ts';

@@ -1,7 +1,7 @@
 /** Maintenance of large databases, under a steady load of puts. */
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { LONG_TIMEOUT_MS, startLoad } from '../lib/generator.ts';
 import type { Cluster, Workload } from '../lib/workload.ts';
 import { runLoad, SteadyLoad, target } from '../special/run-load.ts';

@@ -11,8 +11,8 @@ import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
-import { sizeText } from '../../../node/src/base/index.ts';
-import { unusedPorts } from '../../../node/src/platform/unused-ports.ts';
+import { sizeText } from '../../../node/src/foundation/base/index.ts';
+import { unusedPorts } from '../../../node/src/foundation/platform/unused-ports.ts';
 import {
   oracle,
   removeScratchDirectories,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { repositoryDirectory } from '../../support/paths.ts';
 import { page } from '../report/page.ts';
 import { withFigures } from '../report/readme.ts';
-import { writeAtomically } from '../../../node/src/platform/atomic-file.ts';
+import { writeAtomically } from '../../../node/src/foundation/platform/atomic-file.ts';
 import type { Provenance } from './provenance.ts';
 import type { Row } from './table.ts';
 

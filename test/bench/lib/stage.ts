@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
 import { scratchDirectory } from '../../support/paths.ts';
 import { killChildren } from '../../support/process.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { breakIn } from '../workloads/kv.ts';
 import { binaryOf } from './generator.ts';
 import { memoryOf, resetPeak, snapshot, used, type Usage } from './measure.ts';

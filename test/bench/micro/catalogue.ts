@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { Benchmarks } from '../../../node/src/base/testing/benchmark.ts';
+import type { Benchmarks } from '../../../node/src/foundation/base/testing/benchmark.ts';
 
 export const REPOSITORY = resolve(import.meta.dirname, '../../..');
 

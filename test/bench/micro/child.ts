@@ -2,7 +2,7 @@
 //
 //   child.ts FILE NAME    prints the measurement as JSON
 import { pathToFileURL } from 'node:url';
-import type { Benchmarks } from '../../../node/src/base/testing/benchmark.ts';
+import type { Benchmarks } from '../../../node/src/foundation/base/testing/benchmark.ts';
 import { measure } from './measure.ts';
 
 const [file = '', name = ''] = process.argv.slice(2);

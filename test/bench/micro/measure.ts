@@ -1,5 +1,5 @@
 // Measures an operation's allocations exactly and its duration approximately.
-import type { Benchmark, Operation } from '../../../node/src/base/testing/benchmark.ts';
+import type { Benchmark, Operation } from '../../../node/src/foundation/base/testing/benchmark.ts';
 import { sample, type Site } from './sampling.ts';
 import { collectGarbage, makeRoom, usedBytes, withoutCollection } from './v8.ts';
 

@@ -6,9 +6,9 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { loadArchive } from '../../../node/src/backup/archive/catalog.ts';
-import { openDestination } from '../../../node/src/backup/index.ts';
-import { Client } from '../../../node/src/client/index.ts';
+import { loadArchive } from '../../../node/src/operations/backup/archive/catalog.ts';
+import { openDestination } from '../../../node/src/operations/backup/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { ArchiverProcess } from '../../integration/backup/archiver-process.ts';
 import {
   BUCKET,
@@ -17,7 +17,7 @@ import {
   versitygw,
 } from '../../integration/backup/versitygw.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { usageOf } from '../lib/measure.ts';
 import type { Cells } from '../lib/table.ts';
 

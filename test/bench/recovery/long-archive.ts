@@ -9,13 +9,13 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { ArchivedCluster } from '../../../node/src/recovery/testing/archived-cluster.ts';
+import { ArchivedCluster } from '../../../node/src/operations/recovery/testing/archived-cluster.ts';
 import {
   DAY_SECONDS,
   LongArchive,
   pointAtSecond,
-} from '../../../node/src/recovery/testing/long-archive.ts';
-import { sizeText } from '../../../node/src/base/index.ts';
+} from '../../../node/src/operations/recovery/testing/long-archive.ts';
+import { sizeText } from '../../../node/src/foundation/base/index.ts';
 import { scratchDirectory, serverBinary } from '../../support/paths.ts';
 import type { Cells } from '../lib/table.ts';
 

@@ -6,12 +6,12 @@ import { spawnSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { appendFileSync, createReadStream, mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { openDestination } from '../../../node/src/backup/index.ts';
-import { withDatabase } from '../../../node/src/recovery/point-in-time/replay-log.ts';
-import { TestLog, TestTimeline } from '../../../node/src/backup/testing/archives.ts';
-import { manifestAt } from '../../../node/src/backup/testing/manifests.ts';
-import { sizeText } from '../../../node/src/base/index.ts';
-import { CompactionRequest, PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { openDestination } from '../../../node/src/operations/backup/index.ts';
+import { withDatabase } from '../../../node/src/operations/recovery/point-in-time/replay-log.ts';
+import { TestLog, TestTimeline } from '../../../node/src/operations/backup/testing/archives.ts';
+import { manifestAt } from '../../../node/src/operations/backup/testing/manifests.ts';
+import { sizeText } from '../../../node/src/foundation/base/index.ts';
+import { CompactionRequest, PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { scratchDirectory, serverBinary } from '../../support/paths.ts';
 import type { Cells } from '../lib/table.ts';
 

@@ -1,22 +1,22 @@
-// Compares the server's CPU time per unary request on node/src/rpc and on grpc-js. Both servers use
+// Compares the server's CPU time per unary request on node/src/store/rpc and on grpc-js. Both servers use
 // the same codec and respond to a 256-byte Put without storing it. Each runs in its own process,
 // and its CPU time varies little with other load on the machine.
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
 import * as grpc from '@grpc/grpc-js';
-import { unary } from '../../../node/src/api/registration.ts';
-import { SILENT_LOGGER } from '../../../node/src/base/index.ts';
-import { Client } from '../../../node/src/client/index.ts';
-import { realClock } from '../../../node/src/platform/index.ts';
-import { RpcServer } from '../../../node/src/rpc/index.ts';
+import { unary } from '../../../node/src/store/api/registration.ts';
+import { SILENT_LOGGER } from '../../../node/src/foundation/base/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { realClock } from '../../../node/src/foundation/platform/index.ts';
+import { RpcServer } from '../../../node/src/store/rpc/index.ts';
 import {
   KVService,
   PutRequest,
   PutResponse,
   ResponseHeader,
-} from '../../../node/src/wire/gen/rpc.ts';
-import { decode, encode } from '../../../node/src/wire/index.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
+import { decode, encode } from '../../../node/src/foundation/wire/index.ts';
 
 const HOST = '127.0.0.1';
 const VALUE = new Uint8Array(256);

@@ -1,6 +1,6 @@
 // Runs shapes on both servers, and writes their data whenever it is not the right one.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { KVService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { CALL_TIMEOUT_MS, within, type Client } from '../../support/paced-client.ts';
 import { startCpuMeter } from '../lib/measure.ts';
 import type { Bystander } from './bystander.ts';

@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker, parentPort, workerData } from 'node:worker_threads';
-import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { KVService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Client, callOf } from '../../support/paced-client.ts';
 import { threadCpuUs } from '../lib/measure.ts';
 

@@ -1,5 +1,5 @@
 // What a workload is, and the parts that many workloads share.
-import type { Method } from '../../../node/src/wire/index.ts';
+import type { Method } from '../../../node/src/foundation/wire/index.ts';
 import type { SimRandom } from '../../simulation/world/random.ts';
 import { callOf, type Client } from '../../support/paced-client.ts';
 import type { Message } from '../../support/tally.ts';

@@ -1,5 +1,5 @@
 // Draws ranges and read-only transactions.
-import * as rpc from '../../../node/src/wire/gen/rpc.ts';
+import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../../simulation/world/random.ts';
 import type { Client } from '../../support/paced-client.ts';
 import { nested, op } from '../../support/requests.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { methodAt } from '../../../node/src/rpc/gateway/routes.ts';
-import { AuthService, KVService, LeaseService } from '../../../node/src/wire/gen/rpc.ts';
+import { methodAt } from '../../../node/src/store/rpc/gateway/routes.ts';
+import { AuthService, KVService, LeaseService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { routeOf } from '../../support/transports.ts';
 import { SIZES } from './data.ts';
 import { shapeOf, titleOf } from './shape.ts';

@@ -1,8 +1,8 @@
 // One member of Binnacle or etcd, whose data is replaced between workloads so that its code stays
 // compiled.
-import { PermissionType } from '../../../node/src/wire/gen/auth.ts';
-import * as rpc from '../../../node/src/wire/gen/rpc.ts';
-import type { Method } from '../../../node/src/wire/index.ts';
+import { PermissionType } from '../../../node/src/foundation/wire/gen/auth.ts';
+import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
+import type { Method } from '../../../node/src/foundation/wire/index.ts';
 import { SimRandom } from '../../simulation/world/random.ts';
 import { ROOT, addUser, enableAuth, logIn } from '../../support/accounts.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';

@@ -1,5 +1,5 @@
 // Draws watches of earlier revisions, and creates the watchers that writes are measured with.
-import * as rpc from '../../../node/src/wire/gen/rpc.ts';
+import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../../simulation/world/random.ts';
 import { callOf, type Client } from '../../support/paced-client.ts';
 import { END, keyOf, liveKeys, liveNumber, spanOf, wholeOf, type Data } from './data.ts';

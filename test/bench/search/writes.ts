@@ -1,5 +1,5 @@
 // Draws puts, transactions and deletions, with and without watchers.
-import * as rpc from '../../../node/src/wire/gen/rpc.ts';
+import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { nested, op, putOp } from '../../support/requests.ts';
 import { keyOf, leaseOf, liveKeys, liveNumber, spanOf, valueOf } from './data.ts';
 import { connectAll, crowd, drawClients, items, operationsOf, type Draw } from './job.ts';

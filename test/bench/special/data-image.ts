@@ -14,7 +14,7 @@ import {
   rmSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { cacheSubdirectory, oracle } from '../../support/paths.ts';
 import { Background } from '../../support/process.ts';
 import { runLoad } from './run-load.ts';

@@ -1,5 +1,5 @@
 /** Each sync on the leader takes 800 ms, while clients write through the two followers. */
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { delaySyncs } from '../lib/delay-syncs.ts';
 import { leaderOf } from '../lib/leader.ts';
 import type { Workload } from '../lib/workload.ts';

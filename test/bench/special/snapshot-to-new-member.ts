@@ -4,7 +4,7 @@
  */
 import type { Cluster, Sample, Workload } from '../lib/workload.ts';
 import type { TestMember } from '../../support/member.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { fillBig } from './stalls.ts';
 import { runLoad, SteadyLoad } from './run-load.ts';
 

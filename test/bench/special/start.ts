@@ -5,7 +5,7 @@
  * Both servers start from a fresh copy of the data that is in the page cache.
  */
 import type { Cluster, Sample, Workload } from '../lib/workload.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { imagePeerUrls, putDataImage, type ImageName } from './data-image.ts';
 import { runLoad } from './run-load.ts';
 

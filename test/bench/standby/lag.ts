@@ -1,6 +1,6 @@
 /** The time from a write's acknowledgement until every member of the standby reports it. */
-import { Client } from '../../../node/src/client/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import type { Cells } from '../lib/table.ts';
 import { WRITES_PER_SECOND, startStage } from './stage.ts';
 

@@ -1,5 +1,5 @@
 /** The peak memory of a member that follows, compared with that of the member that it follows. */
-import { sizeText } from '../../../node/src/base/index.ts';
+import { sizeText } from '../../../node/src/foundation/base/index.ts';
 import { usageOf } from '../lib/measure.ts';
 import type { Cells } from '../lib/table.ts';
 import { startStage } from './stage.ts';

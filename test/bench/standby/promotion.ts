@@ -1,8 +1,8 @@
 /** The time from a request for a promotion to the first write, compared with a restore. */
 import { join } from 'node:path';
-import { sizeText } from '../../../node/src/base/index.ts';
-import { Client } from '../../../node/src/client/index.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { sizeText } from '../../../node/src/foundation/base/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { LONG_TIMEOUT_MS } from '../lib/generator.ts';
 import type { Cells } from '../lib/table.ts';
 import { startStage } from './stage.ts';

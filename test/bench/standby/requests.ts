@@ -1,8 +1,8 @@
 /** The requests that a primary and its standby send to S3, and what they would cost in a month. */
 import { rmSync } from 'node:fs';
 import { request } from 'node:http';
-import { Client } from '../../../node/src/client/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { startStub } from '../../integration/backup/http-stub.ts';
 import { BUCKET, CREDENTIALS, startVersitygw } from '../../integration/backup/versitygw.ts';
 import { scratchDirectory } from '../../support/paths.ts';

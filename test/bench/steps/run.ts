@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
 import { scratchDirectory, serverBinary } from '../../support/paths.ts';
 import { killChildren } from '../../support/process.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { buildGenerators, startLoad } from '../lib/generator.ts';
 import { STEPS, stepsDuring, type Steps } from './counters.ts';
 

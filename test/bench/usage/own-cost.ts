@@ -1,8 +1,8 @@
 /** Measures the per-request cost of usage accounting in isolation. */
-import { WorkSampler, type World } from '../../../node/src/base/index.ts';
-import { ClientTable } from '../../../node/src/policy/usage/client-table.ts';
-import { PrefixActivity } from '../../../node/src/policy/usage/prefix-activity.ts';
-import { countRange } from '../../../node/src/policy/usage/usage.ts';
+import { WorkSampler, type World } from '../../../node/src/foundation/base/index.ts';
+import { ClientTable } from '../../../node/src/store/accounting/usage/client-table.ts';
+import { PrefixActivity } from '../../../node/src/store/accounting/usage/prefix-activity.ts';
+import { countRange } from '../../../node/src/store/accounting/usage/usage.ts';
 
 export type Load = 'put' | 'range';
 

@@ -9,13 +9,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SILENT_LOGGER } from '../../../node/src/base/index.ts';
-import { buildConfig } from '../../../node/src/server-flags/index.ts';
-import { startMember, type RunningMember } from '../../../node/src/server/index.ts';
+import { SILENT_LOGGER } from '../../../node/src/foundation/base/index.ts';
+import { buildConfig } from '../../../node/src/store/server-flags/index.ts';
+import { startMember, type RunningMember } from '../../../node/src/store/server/index.ts';
 import { oracle } from '../../support/paths.ts';
 import { run } from '../../support/process.ts';
 import { median } from '../lib/statistics.ts';
-import { freePort } from '../../../node/src/platform/testing/ports.ts';
+import { freePort } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { ownCostNs, type Load } from './own-cost.ts';
 
 const OPERATIONS = 10_000;

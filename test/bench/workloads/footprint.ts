@@ -1,7 +1,7 @@
 /** The cost of a member that has just started. */
 import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
 import { scratchDirectory } from '../../support/paths.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { binaryOf, etcdBenchmark, fill } from '../lib/generator.ts';
 import { memoryOf } from '../lib/measure.ts';
 import type { Sample, Server, Workload } from '../lib/workload.ts';

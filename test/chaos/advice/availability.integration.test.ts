@@ -1,7 +1,7 @@
 // Doctor's advice for members that are starting, slow, cut off or out of memory.
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { formatId } from '../../../node/src/base/index.ts';
-import { readMetrics } from '../../../node/src/client/member-pages.ts';
+import { formatId } from '../../../node/src/foundation/base/index.ts';
+import { readMetrics } from '../../../node/src/foundation/client/member-pages.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
 import { LossyDisks } from '../disk/lossy-cluster.ts';
 import { compile, noCompiler } from '../native/compile.ts';

@@ -11,7 +11,7 @@ import {
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { test, vi } from 'vitest';
-import { withoutChecksums } from '../../../node/src/storage/backend/testing/raw-file.ts';
+import { withoutChecksums } from '../../../node/src/store/storage/backend/testing/raw-file.ts';
 import { replaceText } from '../../support/damage.ts';
 import type { TestMember } from '../../support/member.ts';
 import { GOOD, TEST_MS, operate, type Operator } from './operator.ts';

@@ -2,10 +2,10 @@
 // its advice.
 import { renameSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import type { Finding } from '../../../node/src/status/finding.ts';
-import type { StateCode } from '../../../node/src/status/states.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import type { Finding } from '../../../node/src/tools/status/finding.ts';
+import type { StateCode } from '../../../node/src/tools/status/states.ts';
 import { ConsoleProcess } from '../../console/support/console.ts';
 import { startCluster, type ClusterOptions } from '../../support/cluster.ts';
 import { trackStates } from '../../support/doctor-states.ts';

@@ -2,7 +2,7 @@
 import { appendFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { Authority } from '../../../node/src/platform/testing/certificates.ts';
+import { Authority } from '../../../node/src/foundation/platform/testing/certificates.ts';
 import { ArchiverProcess } from '../../integration/backup/archiver-process.ts';
 import { oracle } from '../../support/oracle.ts';
 import { LOGIN, TEST_MS, operate } from './operator.ts';

@@ -1,7 +1,7 @@
 // Runs as a separate process on a lossy disk. Executes each line of its standard input and responds
 // with `ok`.
 import { createInterface } from 'node:readline';
-import { RealDisk } from '../../../node/src/platform/real-disk.ts';
+import { RealDisk } from '../../../node/src/foundation/platform/real-disk.ts';
 
 /** Names are relative to the directory given as the argument. */
 export type Step =

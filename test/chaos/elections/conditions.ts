@@ -2,10 +2,10 @@
 import { once } from 'node:events';
 import { renameSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
-import { present } from '../../../node/src/base/index.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { Authority } from '../../../node/src/platform/testing/certificates.ts';
+import { present } from '../../../node/src/foundation/base/index.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import { Authority } from '../../../node/src/foundation/platform/testing/certificates.ts';
 import type { TestCluster } from '../../support/cluster.ts';
 import type { TestMember } from '../../support/member.ts';
 

@@ -1,7 +1,7 @@
 // npm run test:elections: counts the elections of this version and of the last release, which run
 // side by side, for CHAOS_SECONDS under each condition. Exits with status 1 if this version has
 // more.
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { findLeader, statusOf } from '../leadership.ts';

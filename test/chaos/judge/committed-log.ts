@@ -1,14 +1,14 @@
 // Reads a cluster's committed entries from the members' write-ahead logs after they have exited.
 import { join } from 'node:path';
-import { SILENT_LOGGER } from '../../../node/src/base/logger.ts';
-import { RealDisk } from '../../../node/src/platform/real-disk.ts';
+import { SILENT_LOGGER } from '../../../node/src/foundation/base/logger.ts';
+import { RealDisk } from '../../../node/src/foundation/platform/real-disk.ts';
 import { Model, type LoggedRequest } from '../../simulation/checks/model/model.ts';
-import { RecordType } from '../../../node/src/storage/wal/format.ts';
-import { listSegments } from '../../../node/src/storage/wal/segments.ts';
-import { SegmentReader } from '../../../node/src/storage/wal/segment-reader.ts';
-import { decode } from '../../../node/src/wire/index.ts';
-import { Snapshot } from '../../../node/src/wire/gen/record.ts';
-import { Entry, HardState } from '../../../node/src/wire/gen/raft.ts';
+import { RecordType } from '../../../node/src/store/storage/wal/format.ts';
+import { listSegments } from '../../../node/src/store/storage/wal/segments.ts';
+import { SegmentReader } from '../../../node/src/store/storage/wal/segment-reader.ts';
+import { decode } from '../../../node/src/foundation/wire/index.ts';
+import { Snapshot } from '../../../node/src/foundation/wire/gen/record.ts';
+import { Entry, HardState } from '../../../node/src/foundation/wire/gen/raft.ts';
 
 /**
  * Reads a member's entries up to `commitIndex`, excluding those that it received only in a

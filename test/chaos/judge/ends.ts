@@ -1,9 +1,9 @@
 // The final state of each member once the cluster is idle.
 import type { FinalState } from '../../simulation/checks/observer.ts';
-import { KVService, MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
+import { KVService, MaintenanceService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../../support/caller.ts';
 import type { TestCluster } from '../../support/cluster.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { readCommittedLog } from './committed-log.ts';
 import type { MemberEnd } from './play.ts';
 

@@ -1,8 +1,8 @@
 // Tests the checkers for real processes: a real member's tape passes, and each kind of injected
 // violation is detected.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { utf8FromText } from '../../../node/src/base/index.ts';
-import { compare, op } from '../../../node/src/client/index.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { compare, op } from '../../../node/src/foundation/client/index.ts';
 import {
   KVService,
   LeaseService,
@@ -10,10 +10,10 @@ import {
   type PutResponse,
   type RangeResponse,
   type TxnResponse,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { startCuttingProxy } from '../../support/cutting-proxy.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { RecordedClient, type RecordedClientOptions } from '../record/recorded-client.ts';
 import { Tape, type TapeEvent, type TapeRecord } from '../record/tape.ts';
 import { endsOf } from './ends.ts';

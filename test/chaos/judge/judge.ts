@@ -1,6 +1,6 @@
 // The invariants that must hold after the faults.
 import { expect } from 'vitest';
-import { latin1FromBytes } from '../../../node/src/base/index.ts';
+import { latin1FromBytes } from '../../../node/src/foundation/base/index.ts';
 import type { KeyStore } from '../../simulation/checks/model/key-store.ts';
 import { PREFIX, type Load } from '../load/load.ts';
 import type { LoggedEvent } from '../load/watch-load.ts';

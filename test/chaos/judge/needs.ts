@@ -1,5 +1,5 @@
 // Determines which log entries must have been applied to produce a given response.
-import { errorCodeFromText } from '../../../node/src/base/errors.ts';
+import { errorCodeFromText } from '../../../node/src/foundation/base/errors.ts';
 import { kvRequestOf } from '../../simulation/checks/responses/responses.ts';
 import { isReadOnly, writeMismatch } from '../../simulation/checks/responses/content.ts';
 import type { KvResponse } from '../../simulation/checks/model/execute.ts';
@@ -21,7 +21,7 @@ import {
   type PutRequest,
   type RangeRequest,
   type WatchResponse,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { headerOf, type TapeRecord } from '../record/tape.ts';
 import type { LogIndex } from './committed-log.ts';
 

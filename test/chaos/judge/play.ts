@@ -9,8 +9,8 @@ import {
   LeaseService,
   type LeaseGrantRequest,
   type ResponseHeader,
-} from '../../../node/src/wire/gen/rpc.ts';
-import { EntryType, type Entry } from '../../../node/src/wire/gen/raft.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
+import { EntryType, type Entry } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { headerOf, type Tape, type TapeEvent, type TapeRecord } from '../record/tape.ts';
 import { joinLogs, LogIndex } from './committed-log.ts';
 import { neededBy, neededByWatch } from './needs.ts';

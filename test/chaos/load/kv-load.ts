@@ -1,7 +1,7 @@
 // Concurrent clients that read and write a few keys through all members.
-import { compare, op } from '../../../node/src/client/index.ts';
+import { compare, op } from '../../../node/src/foundation/client/index.ts';
 import type { RecordedClient } from '../record/recorded-client.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const KEYS = 12;
 /** The pause between one client's requests, which bounds the length of the history. */

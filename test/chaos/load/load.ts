@@ -1,6 +1,6 @@
 // All clients of a test, recorded on one tape.
 import type { TestCluster } from '../../support/cluster.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { RecordedClient } from '../record/recorded-client.ts';
 import type { Tape } from '../record/tape.ts';
 import { KvLoad } from './kv-load.ts';

@@ -1,7 +1,7 @@
 // Multi-key transactions, serializable reads and leases. Their results are checked from the tape.
-import { compare, op } from '../../../node/src/client/index.ts';
+import { compare, op } from '../../../node/src/foundation/client/index.ts';
 import type { RecordedClient } from '../record/recorded-client.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const PAUSE_MS = 20;
 const FAILURE_PAUSE_MS = 100;

@@ -1,7 +1,7 @@
 // Watchers on each member and on the whole cluster, which survive disconnects, request progress,
 // and are replaced.
-import type { Watch } from '../../../node/src/client/index.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import type { Watch } from '../../../node/src/foundation/client/index.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import type { RecordedClient } from '../record/recorded-client.ts';
 
 const ROUND_MS = 250;

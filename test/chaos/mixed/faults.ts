@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Client } from '../../../node/src/client/index.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import type { Place, TestCluster } from '../../support/cluster.ts';
 import { TestMember } from '../../support/member.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import type { SimRandom } from '../../simulation/world/random.ts';
 import { moveLeaderTo } from '../leadership.ts';
 import type { Load } from '../load/load.ts';

@@ -1,16 +1,16 @@
 // The typed client, with every message that it sends and receives recorded on a tape.
 import type { ClientDuplexStream } from '@grpc/grpc-js';
-import { wasNotExecuted } from '../../../node/src/client/retry.ts';
-import { KvClient } from '../../../node/src/client/kv.ts';
-import { LeaseClient } from '../../../node/src/client/lease.ts';
-import type { ClientOptions } from '../../../node/src/client/options.ts';
+import { wasNotExecuted } from '../../../node/src/foundation/client/retry.ts';
+import { KvClient } from '../../../node/src/foundation/client/kv.ts';
+import { LeaseClient } from '../../../node/src/foundation/client/lease.ts';
+import type { ClientOptions } from '../../../node/src/foundation/client/options.ts';
 import {
   Transport,
   type OpenStream,
   type UnaryOptions,
-} from '../../../node/src/client/transport.ts';
-import { WatchHub } from '../../../node/src/client/watch-hub.ts';
-import { StatusError, GrpcStatus } from '../../../node/src/base/errors.ts';
+} from '../../../node/src/foundation/client/transport.ts';
+import { WatchHub } from '../../../node/src/foundation/client/watch-hub.ts';
+import { StatusError, GrpcStatus } from '../../../node/src/foundation/base/errors.ts';
 import {
   LeaseService,
   WatchService,
@@ -18,8 +18,8 @@ import {
   type LeaseKeepAliveResponse,
   type WatchRequest,
   type WatchResponse,
-} from '../../../node/src/wire/gen/rpc.ts';
-import type { Method } from '../../../node/src/wire/index.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
+import type { Method } from '../../../node/src/foundation/wire/index.ts';
 import type { Tape, TapeRecord } from './tape.ts';
 
 export interface RecordedClientOptions extends ClientOptions {

@@ -1,13 +1,13 @@
 // An ordered record of what the clients and the harness did and saw, replayed to the checkers after
 // the run.
-import { EtcdError, StatusError } from '../../../node/src/base/errors.ts';
-import { wasNotExecuted } from '../../../node/src/client/retry.ts';
+import { EtcdError, StatusError } from '../../../node/src/foundation/base/errors.ts';
+import { wasNotExecuted } from '../../../node/src/foundation/client/retry.ts';
 import type { OperationRecord, WatchStreamRecord } from '../../simulation/checks/observer.ts';
 import type {
   ResponseHeader,
   WatchRequest,
   WatchResponse,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 
 /** The current run number of each running member, by name. Replaced on every change. */
 export type Runs = ReadonlyMap<string, number>;

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
 import { oracle, serverBinary } from '../../support/paths.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import type { Report } from '../../support/report.ts';
 
 const ROOT = '--user=root:secret';

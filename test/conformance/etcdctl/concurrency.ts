@@ -1,7 +1,7 @@
 /** etcdctl lock and elect: recipes that clients run over leases, transactions and watches. */
 import assert from 'node:assert/strict';
 import type { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import type { Report } from '../../support/report.ts';
 
 export async function testConcurrency(report: Report, cluster: EtcdctlCluster): Promise<void> {

@@ -4,7 +4,7 @@ import { copyFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
 import { oracle } from '../../support/paths.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { run } from '../../support/process.ts';
 import type { Report } from '../../support/report.ts';
 import { statuses } from './cluster-state.ts';

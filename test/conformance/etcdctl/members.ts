@@ -1,7 +1,7 @@
 /** etcdctl member, move-leader and endpoint. */
 import assert from 'node:assert/strict';
 import type { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import type { Report } from '../../support/report.ts';
 import { hex, leader, memberList, statuses } from './cluster-state.ts';
 

@@ -1,7 +1,7 @@
 /** etcdctl watch and lease. */
 import assert from 'node:assert/strict';
 import type { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import type { Report } from '../../support/report.ts';
 
 async function revision(cluster: EtcdctlCluster): Promise<number> {

@@ -1,7 +1,7 @@
 // A test with a member, a console and a browser window of its own.
 import type { Browser, BrowserContext } from 'playwright-core';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { Client, op } from '../../../node/src/client/index.ts';
+import { Client, op } from '../../../node/src/foundation/client/index.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { ConsolePage, missingBrowser, startBrowser } from './browser.ts';
 import { ConsoleProcess } from './console.ts';

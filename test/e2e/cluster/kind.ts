@@ -1,5 +1,5 @@
 // The kind cluster that the scenarios share. The first scenario creates it.
-import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
+import { isFullRun } from '../../../node/src/foundation/platform/testing/variants.ts';
 import { succeed } from '../commands.ts';
 import { Kubectl, SCENARIO_LABEL } from './kubectl.ts';
 import { CLUSTER_POLICIES } from './policies.ts';

@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { oracle } from '../../support/paths.ts';
 import { Background } from '../../support/process.ts';
 import type { Config } from '../installers/installer.ts';

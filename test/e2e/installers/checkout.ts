@@ -77,7 +77,7 @@ export class Checkout {
 
   /** The file keeps its size, so only its content shows the change. */
   changeSource(): void {
-    const file = this.path('node/src/cli/version.ts');
+    const file = this.path('node/src/tools/cli/version.ts');
     writeFileSync(
       file,
       readFileSync(file, 'utf8').replace('Binnacle Version:', CHANGED_SOURCE.source),

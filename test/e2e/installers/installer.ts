@@ -1,5 +1,5 @@
 // What every way of installing Binnacle can do.
-import type { ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
+import type { ClusterConfigInput } from '../../../node/src/operations/cluster-config/index.ts';
 import type { Version } from '../cluster/releases.ts';
 
 /** The same keys serve as Helm's values and as a stack's settings. */

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Client } from '../../../node/src/client/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import type { Client } from '../../../node/src/foundation/client/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { Driver, HEALED, SIGNAL_KEY, installDrivers } from '../../clients/drivers.ts';
 import { ASPECTS, PLACES, type Place } from '../../clients/outcomes.ts';
 import { Patroni } from '../../clients/patroni.ts';

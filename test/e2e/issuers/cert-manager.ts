@@ -5,9 +5,9 @@ import {
   issueLeaf,
   readAuthority,
   type Pair,
-} from '../../../node/src/pki/index.ts';
-import { ROLES, wantedLeaves } from '../../../node/src/rotation/names.ts';
-import { testKit } from '../../../node/src/cluster-config/testing/kit.ts';
+} from '../../../node/src/foundation/pki/index.ts';
+import { ROLES, wantedLeaves } from '../../../node/src/operations/rotation/names.ts';
+import { testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { cacheDirectory, oracle } from '../../support/paths.ts';
 import { Background } from '../../support/process.ts';
 import { cluster } from '../cluster/kind.ts';

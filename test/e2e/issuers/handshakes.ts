@@ -1,8 +1,8 @@
 // Checks certificates on new connections, without the retries of a client library.
 import assert from 'node:assert/strict';
 import { connect } from 'node:http2';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { idOf, readableCertificates } from '../../../node/src/rotation/certificates.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import { idOf, readableCertificates } from '../../../node/src/operations/rotation/certificates.ts';
 import { until } from '../commands.ts';
 import type { MountedSecret } from '../store/mounted-secret.ts';
 import type { Store } from '../store/store.ts';

@@ -1,6 +1,6 @@
 // Certificates from cert-manager and from the user.
 import assert from 'node:assert/strict';
-import { readableCertificates } from '../../../node/src/rotation/certificates.ts';
+import { readableCertificates } from '../../../node/src/operations/rotation/certificates.ts';
 import { TEAM } from '../cluster/policies.ts';
 import { LAST_RELEASE } from '../cluster/releases.ts';
 import { until } from '../commands.ts';

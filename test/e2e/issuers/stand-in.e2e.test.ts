@@ -1,16 +1,16 @@
 // Makes the same changes under the real cert-manager and under the stand-in of the default tests,
 // and compares what each does to its Secrets.
 import assert from 'node:assert/strict';
-import { CERTIFICATES, SECRETS, type Secret } from '../../../node/src/kubernetes/index.ts';
-import { createAuthority } from '../../../node/src/pki/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { base64, storedLeaf } from '../../../node/src/rotation/entries.ts';
-import { leafCertificate, readableCertificates } from '../../../node/src/rotation/certificates.ts';
+import { CERTIFICATES, SECRETS, type Secret } from '../../../node/src/operations/kubernetes/index.ts';
+import { createAuthority } from '../../../node/src/foundation/pki/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import { base64, storedLeaf } from '../../../node/src/operations/rotation/entries.ts';
+import { leafCertificate, readableCertificates } from '../../../node/src/operations/rotation/certificates.ts';
 import {
   CertManager,
   type CertificateSpec,
-} from '../../../node/src/rotation/testing/cert-manager.ts';
-import { MemoryApi } from '../../../node/src/kubernetes/testing/memory-api.ts';
+} from '../../../node/src/operations/rotation/testing/cert-manager.ts';
+import { MemoryApi } from '../../../node/src/operations/kubernetes/testing/memory-api.ts';
 import type { Namespace } from '../cluster/namespace.ts';
 import { scenario } from '../scenario.ts';
 import { caIssuer, resource, startCertManager, untilIssued } from './cert-manager.ts';

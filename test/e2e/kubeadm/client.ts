@@ -1,7 +1,7 @@
 // A client on this machine, for the members on control plane nodes.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { scratchDirectory } from '../../support/paths.ts';
 import type { Node } from './node.ts';
 

@@ -1,6 +1,6 @@
 // Runs the drop-in image in Docker, with the settings that Compose files use for etcd's image.
 import assert from 'node:assert/strict';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { run } from '../../support/process.ts';
 import { DROP_IN_IMAGE } from './images.ts';
 import { succeed } from '../commands.ts';

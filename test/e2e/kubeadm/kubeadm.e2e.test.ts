@@ -1,6 +1,6 @@
 // Runs the manual's commands for kubeadm clusters, with the real kubeadm. They replace the control
 // plane, so each test creates a cluster.
-import { isFullRun, variants } from '../../../node/src/platform/testing/variants.ts';
+import { isFullRun, variants } from '../../../node/src/foundation/platform/testing/variants.ts';
 import { keepsClusters } from '../cluster/kind.ts';
 import { print } from '../commands.ts';
 import { repeatableTest } from '../scenario.ts';

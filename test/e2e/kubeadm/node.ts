@@ -1,6 +1,6 @@
 // A root shell on a kind node.
 import assert from 'node:assert/strict';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { run, type Outcome } from '../../support/process.ts';
 
 export const LIMIT_MS = 10 * 60_000;

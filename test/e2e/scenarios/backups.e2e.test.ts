@@ -1,6 +1,6 @@
 // Backups in S3, the archive, and the loss of every volume.
 import assert from 'node:assert/strict';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { onNode } from '../cluster/kind.ts';
 import type { Pod } from '../cluster/kubectl.ts';
 import type { Namespace } from '../cluster/namespace.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { configurations } from '../../../infra/chart/testing/matrix.ts';
 import { clusterObjects } from '../../../infra/objects/index.ts';
-import { clusterSchema } from '../../../node/src/cluster-config/index.ts';
+import { clusterSchema } from '../../../node/src/operations/cluster-config/index.ts';
 import type { Pod } from '../cluster/kubectl.ts';
 import { attempt } from '../commands.ts';
 import { HELM_WAIT } from '../installers/helm.ts';

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { blocksOf, commandsOf, withValues } from '../../support/manual.ts';
 import { oracle, repositoryDirectory } from '../../support/paths.ts';
 import { hostAddress } from '../cluster/kind.ts';

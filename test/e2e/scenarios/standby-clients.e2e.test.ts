@@ -1,7 +1,7 @@
 // Follows docs/tasks/standby-clients.md with its own commands, and then moves to the standby.
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { blocksOf, runInTerminal, withValues } from '../../support/manual.ts';
 import { until } from '../commands.ts';
 import { scenario } from '../scenario.ts';

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { cpSync, createWriteStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import type { Client } from '../../../node/src/client/index.ts';
+import type { Client } from '../../../node/src/foundation/client/index.ts';
 import { Ledger, type Write } from '../../support/ledger.ts';
 import { oracle } from '../../support/paths.ts';
 import { until } from '../commands.ts';

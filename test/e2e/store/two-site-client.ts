@@ -1,8 +1,8 @@
 // An application that knows the endpoints of both sites, and has the credentials of the first. It
 // writes, watches and holds a lock.
 import assert from 'node:assert/strict';
-import { Client, Mutex, type HeldLock } from '../../../node/src/client/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { Client, Mutex, type HeldLock } from '../../../node/src/foundation/client/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { Ledger } from '../../support/ledger.ts';
 import { until } from '../commands.ts';
 import type { Store } from './store.ts';

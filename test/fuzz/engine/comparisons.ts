@@ -2,7 +2,7 @@
 // (input-to-state correspondence: Aschermann et al., REDQUEEN, NDSS 2019).
 import { Buffer } from 'node:buffer';
 import type { Operand } from './coverage.ts';
-import { concatBytes } from '../../../node/src/base/bytes.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
 import { integerBytes, spliced, varint } from './mutate.ts';
 
 const MAX_CANDIDATES = 256;

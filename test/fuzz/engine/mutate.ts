@@ -1,5 +1,5 @@
 // Stacked random mutations, modeled on AFL's havoc stage.
-import { concatBytes } from '../../../node/src/base/bytes.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
 import type { FuzzRandom } from './random.ts';
 
 /** Boundary values. */

@@ -1,6 +1,6 @@
 // Checks that the server's output is valid for any input (RFC 9113): whole frames, on streams that
 // the client opened, in an order that their states allow.
-import { Flag, FrameType, MAX_FRAME_BYTES } from '../../../node/src/rpc/h2/protocol.ts';
+import { Flag, FrameType, MAX_FRAME_BYTES } from '../../../node/src/store/rpc/h2/protocol.ts';
 import { PlainHpack } from './hpack.ts';
 
 export interface Frame {

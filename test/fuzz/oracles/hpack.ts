@@ -1,6 +1,6 @@
 // A literal implementation of RFC 7541: slow, but easy to check against the text.
-import { CODES, CODE_LENGTHS } from '../../../node/src/rpc/hpack/huffman-table.ts';
-import { STATIC_LENGTH, STATIC_TABLE } from '../../../node/src/rpc/hpack/static-table.ts';
+import { CODES, CODE_LENGTHS } from '../../../node/src/store/rpc/hpack/huffman-table.ts';
+import { STATIC_LENGTH, STATIC_TABLE } from '../../../node/src/store/rpc/hpack/static-table.ts';
 
 export type Field = readonly [name: string, value: string];
 

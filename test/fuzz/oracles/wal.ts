@@ -1,10 +1,10 @@
 // A minimal reader for etcd's WAL, which stops at the first bad length or checksum.
-import { crc32c } from '../../../node/src/base/crc.ts';
-import { Reader } from '../../../node/src/wire/reader.ts';
-import type { Codec } from '../../../node/src/wire/codec.ts';
-import { Entry, HardState } from '../../../node/src/wire/gen/raft.ts';
-import { Record, Snapshot } from '../../../node/src/wire/gen/record.ts';
-import type { WalState } from '../../../node/src/storage/wal/index.ts';
+import { crc32c } from '../../../node/src/foundation/base/crc.ts';
+import { Reader } from '../../../node/src/foundation/wire/reader.ts';
+import type { Codec } from '../../../node/src/foundation/wire/codec.ts';
+import { Entry, HardState } from '../../../node/src/foundation/wire/gen/raft.ts';
+import { Record, Snapshot } from '../../../node/src/foundation/wire/gen/record.ts';
+import type { WalState } from '../../../node/src/store/storage/wal/index.ts';
 
 export interface PlainLog {
   /** The state before the first invalid record. */

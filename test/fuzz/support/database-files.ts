@@ -3,13 +3,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { fileURLToPath } from 'node:url';
-import { bytesFromLatin1 as bytes } from '../../../node/src/base/bytes.ts';
-import { SILENT_LOGGER } from '../../../node/src/base/logger.ts';
-import { FakeClock } from '../../../node/src/base/testing/fake-clock.ts';
-import { MemoryDisk } from '../../../node/src/base/testing/memory-disk.ts';
-import { Backend } from '../../../node/src/storage/backend/index.ts';
-import { readMeta } from '../../../node/src/storage/backend/read-meta.ts';
-import { withoutChecksums } from '../../../node/src/storage/backend/testing/raw-file.ts';
+import { bytesFromLatin1 as bytes } from '../../../node/src/foundation/base/bytes.ts';
+import { SILENT_LOGGER } from '../../../node/src/foundation/base/logger.ts';
+import { FakeClock } from '../../../node/src/foundation/base/testing/fake-clock.ts';
+import { MemoryDisk } from '../../../node/src/foundation/base/testing/memory-disk.ts';
+import { Backend } from '../../../node/src/store/storage/backend/index.ts';
+import { readMeta } from '../../../node/src/store/storage/backend/read-meta.ts';
+import { withoutChecksums } from '../../../node/src/store/storage/backend/testing/raw-file.ts';
 
 export interface DatabaseFile {
   readonly bytes: Uint8Array;

@@ -1,7 +1,7 @@
 // An in-memory socket that records writes and delivers scripted input.
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
-import { concatBytes } from '../../../node/src/base/bytes.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
 
 export class FakeSocket extends EventEmitter {
   destroyed = false;

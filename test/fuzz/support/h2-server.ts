@@ -3,20 +3,20 @@ import type {
   BidiStreamHandler,
   ServerStreamHandler,
   UnaryHandler,
-} from '../../../node/src/base/call.ts';
-import { EtcdError } from '../../../node/src/base/errors.ts';
-import type { Logger } from '../../../node/src/base/logger.ts';
-import { FakeClock } from '../../../node/src/base/testing/fake-clock.ts';
-import { ProcessBudget } from '../../../node/src/rpc/memory/budget.ts';
-import { Dispatcher } from '../../../node/src/rpc/grpc/dispatch.ts';
-import type { MethodEntry } from '../../../node/src/rpc/grpc/environment.ts';
-import { Connection } from '../../../node/src/rpc/h2/connection.ts';
-import { FairScheduler } from '../../../node/src/rpc/h2/fair-scheduler.ts';
-import { FlushQueue, type Sender } from '../../../node/src/rpc/h2/sender.ts';
-import { bodyOf, type HttpHandler } from '../../../node/src/rpc/http/exchange.ts';
-import { serveHttp2 } from '../../../node/src/rpc/http/http2.ts';
-import type { Codec } from '../../../node/src/wire/codec.ts';
-import { PutRequest, PutResponse } from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/base/call.ts';
+import { EtcdError } from '../../../node/src/foundation/base/errors.ts';
+import type { Logger } from '../../../node/src/foundation/base/logger.ts';
+import { FakeClock } from '../../../node/src/foundation/base/testing/fake-clock.ts';
+import { ProcessBudget } from '../../../node/src/store/rpc/memory/budget.ts';
+import { Dispatcher } from '../../../node/src/store/rpc/grpc/dispatch.ts';
+import type { MethodEntry } from '../../../node/src/store/rpc/grpc/environment.ts';
+import { Connection } from '../../../node/src/store/rpc/h2/connection.ts';
+import { FairScheduler } from '../../../node/src/store/rpc/h2/fair-scheduler.ts';
+import { FlushQueue, type Sender } from '../../../node/src/store/rpc/h2/sender.ts';
+import { bodyOf, type HttpHandler } from '../../../node/src/store/rpc/http/exchange.ts';
+import { serveHttp2 } from '../../../node/src/store/rpc/http/http2.ts';
+import type { Codec } from '../../../node/src/foundation/wire/codec.ts';
+import { PutRequest, PutResponse } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { FakeSocket } from './fake-socket.ts';
 
 const put = (request: PutRequest): PutResponse => {

@@ -1,18 +1,18 @@
 // A corrupt database file is either rejected by name, or reading, checking, committing and copying
 // it all terminate and agree. A file that passes the check works in every operation.
-import { concatBytes } from '../../../node/src/base/bytes.ts';
-import { FakeClock } from '../../../node/src/base/testing/fake-clock.ts';
-import { SILENT_LOGGER } from '../../../node/src/base/logger.ts';
-import { MemoryDisk } from '../../../node/src/base/testing/memory-disk.ts';
-import { EMPTY_BYTES } from '../../../node/src/base/text.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
+import { FakeClock } from '../../../node/src/foundation/base/testing/fake-clock.ts';
+import { SILENT_LOGGER } from '../../../node/src/foundation/base/logger.ts';
+import { MemoryDisk } from '../../../node/src/foundation/base/testing/memory-disk.ts';
+import { EMPTY_BYTES } from '../../../node/src/foundation/base/text.ts';
 import {
   Backend,
   BackendCorruptError,
   BackendUnsupportedError,
   ReadOnlyBackend,
   checkFile,
-} from '../../../node/src/storage/backend/index.ts';
-import { decodeMeta, encodeMeta } from '../../../node/src/storage/backend/meta.ts';
+} from '../../../node/src/store/storage/backend/index.ts';
+import { decodeMeta, encodeMeta } from '../../../node/src/store/storage/backend/meta.ts';
 import { FuzzRandom } from '../engine/random.ts';
 import { integerBytes } from '../engine/mutate.ts';
 import type { Target } from '../engine/target.ts';

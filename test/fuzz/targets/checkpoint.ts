@@ -1,18 +1,18 @@
 // An index checkpoint can only cost time: the store opens whatever the file contains, and damage
 // that the checksums can detect does not change what it holds.
-import { concatBytes, utf8FromText } from '../../../node/src/base/index.ts';
-import { MemoryDisk } from '../../../node/src/base/testing/memory-disk.ts';
+import { concatBytes, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { MemoryDisk } from '../../../node/src/foundation/base/testing/memory-disk.ts';
 import {
   encodeFrames,
   FILE_START,
   readFrames,
   type Frame,
-} from '../../../node/src/storage/backend/checkpoint-format.ts';
+} from '../../../node/src/store/storage/backend/checkpoint-format.ts';
 import {
   CHECKPOINT,
   describeStore,
   openStore,
-} from '../../../node/src/storage/mvcc/testing/checkpointed-store.ts';
+} from '../../../node/src/store/storage/mvcc/testing/checkpointed-store.ts';
 import type { Target } from '../engine/target.ts';
 import { Parts, expectSame, partOf } from './input.ts';
 

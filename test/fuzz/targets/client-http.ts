@@ -1,11 +1,11 @@
 // Plain HTTP on the client port: every request gets exactly one valid response.
-import { SILENT_LOGGER } from '../../../node/src/base/logger.ts';
-import { httpEndpoints } from '../../../node/src/api/http-endpoints.ts';
-import type { MemberApi } from '../../../node/src/api/member-api.ts';
-import { EtcdError } from '../../../node/src/base/errors.ts';
-import type { HttpRequest, HttpResponder } from '../../../node/src/rpc/http/exchange.ts';
-import { ClientPorts } from '../../../node/src/server/ports/client-ports.ts';
-import { concatBytes } from '../../../node/src/base/bytes.ts';
+import { SILENT_LOGGER } from '../../../node/src/foundation/base/logger.ts';
+import { httpEndpoints } from '../../../node/src/store/api/http-endpoints.ts';
+import type { MemberApi } from '../../../node/src/store/api/member-api.ts';
+import { EtcdError } from '../../../node/src/foundation/base/errors.ts';
+import type { HttpRequest, HttpResponder } from '../../../node/src/store/rpc/http/exchange.ts';
+import { ClientPorts } from '../../../node/src/store/server/ports/client-ports.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
 import type { Target } from '../engine/target.ts';
 import { Parts, expectSame, expectThat, partOf } from './input.ts';
 

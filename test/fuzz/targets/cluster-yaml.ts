@@ -1,20 +1,20 @@
 // Any text is either a valid cluster.yaml that survives a round trip, or fails with a
 // ConfigFileError that gives the location.
-import { concatBytes } from '../../../node/src/base/bytes.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
 import {
   CLUSTER_TEMPLATE,
   ConfigFileError,
   keysForKubernetes,
   lineOfKey,
   parseClusterConfig,
-} from '../../../node/src/cluster-config/file.ts';
+} from '../../../node/src/operations/cluster-config/file.ts';
 import {
   compactionFlags,
   quantityValue,
   quotaBytes,
   warningsOf,
-} from '../../../node/src/cluster-config/index.ts';
-import { cronProblem } from '../../../node/src/cluster-config/cron.ts';
+} from '../../../node/src/operations/cluster-config/index.ts';
+import { cronProblem } from '../../../node/src/operations/cluster-config/cron.ts';
 import type { FuzzRandom } from '../engine/random.ts';
 import type { Target } from '../engine/target.ts';
 import { mutateJson } from '../support/json-mutator.ts';

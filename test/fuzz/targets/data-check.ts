@@ -1,6 +1,6 @@
 // A hash request from a peer is either rejected, or is valid and survives a round trip.
-import { utf8FromText } from '../../../node/src/base/index.ts';
-import { hashRequestIn } from '../../../node/src/integrity/data-check/parts.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { hashRequestIn } from '../../../node/src/store/integrity/data-check/parts.ts';
 import type { Target } from '../engine/target.ts';
 import { expectSame, expectThat } from './input.ts';
 

@@ -1,12 +1,12 @@
 // Header blocks of one connection, against a decoder that follows RFC 7541 word by word.
-import { HpackDecoder, HpackError } from '../../../node/src/rpc/hpack/decoder.ts';
-import { encodeHeaders } from '../../../node/src/rpc/hpack/encoder.ts';
+import { HpackDecoder, HpackError } from '../../../node/src/store/rpc/hpack/decoder.ts';
+import { encodeHeaders } from '../../../node/src/store/rpc/hpack/encoder.ts';
 import {
   huffmanDecode,
   huffmanEncode,
   huffmanLength,
-} from '../../../node/src/rpc/hpack/huffman.ts';
-import { concatBytes } from '../../../node/src/base/bytes.ts';
+} from '../../../node/src/store/rpc/hpack/huffman.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
 import type { Target } from '../engine/target.ts';
 import { PlainHpack, plainHuffman } from '../oracles/hpack.ts';
 import { Parts, expectSame, partOf } from './input.ts';

@@ -1,6 +1,6 @@
 // A server connection must respond to any bytes with valid frames or GOAWAY, regardless of how they
 // are chunked, and must release everything when it closes.
-import { encodeHeaders, type HeaderPair } from '../../../node/src/rpc/hpack/encoder.ts';
+import { encodeHeaders, type HeaderPair } from '../../../node/src/store/rpc/hpack/encoder.ts';
 import {
   goAwayFrame,
   headerFramesSize,
@@ -10,11 +10,11 @@ import {
   windowUpdateFrame,
   writeFrameHeader,
   writeHeaderFrames,
-} from '../../../node/src/rpc/h2/frames.ts';
-import { FrameType, MAX_FRAME_BYTES } from '../../../node/src/rpc/h2/protocol.ts';
-import { concatBytes } from '../../../node/src/base/bytes.ts';
-import { encode } from '../../../node/src/wire/codec.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/store/rpc/h2/frames.ts';
+import { FrameType, MAX_FRAME_BYTES } from '../../../node/src/store/rpc/h2/protocol.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
+import { encode } from '../../../node/src/foundation/wire/codec.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { FuzzRandom } from '../engine/random.ts';
 import type { Target } from '../engine/target.ts';
 import { type Frame, checkOutput, framesOf } from '../oracles/h2-output.ts';

@@ -1,7 +1,7 @@
 // Any import file is either read or rejected with its line, wherever its chunks end.
-import { ImportError } from '../../../node/src/key-import/errors.ts';
-import { itemsOf } from '../../../node/src/key-import/file.ts';
-import type { Item } from '../../../node/src/key-import/item.ts';
+import { ImportError } from '../../../node/src/tools/key-import/errors.ts';
+import { itemsOf } from '../../../node/src/tools/key-import/file.ts';
+import type { Item } from '../../../node/src/tools/key-import/item.ts';
 import type { Target } from '../engine/target.ts';
 import { mutateJson } from '../support/json-mutator.ts';
 import { expectSame, expectThat } from './input.ts';

@@ -1,29 +1,29 @@
 // JSON from gateway clients, peers, Kubernetes and backups is either rejected with a deliberate
 // error or survives a round trip.
-import { concatBytes } from '../../../node/src/base/bytes.ts';
-import { EtcdError } from '../../../node/src/base/errors.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
+import { EtcdError } from '../../../node/src/foundation/base/errors.ts';
 import {
   bytesFromMemberChange,
   jsonFromMembers,
   memberChangeFromBytes,
   membersFromJson,
   promotionError,
-} from '../../../node/src/apply/member-json.ts';
-import { BackupError } from '../../../node/src/backup/errors.ts';
-import { backupOf, manifestText, parseManifest } from '../../../node/src/backup/manifest.ts';
-import { errorFromResponse } from '../../../node/src/kubernetes/errors.ts';
-import { KitFileError, parseKitFile } from '../../../node/src/cluster-config/kit-reader.ts';
-import { parseTlsPolicy } from '../../../node/src/server-flags/tls-policy.ts';
-import { parseReport } from '../../../node/src/rotation/gates.ts';
-import { parsePolicy, writePolicy } from '../../../node/src/rotation/policy.ts';
-import { decodeMembership, encodeMembership } from '../../../node/src/pod/membership-json.ts';
-import { parseRecord } from '../../../node/src/kubernetes/cluster-record.ts';
+} from '../../../node/src/store/apply/member-json.ts';
+import { BackupError } from '../../../node/src/operations/backup/errors.ts';
+import { backupOf, manifestText, parseManifest } from '../../../node/src/operations/backup/manifest.ts';
+import { errorFromResponse } from '../../../node/src/operations/kubernetes/errors.ts';
+import { KitFileError, parseKitFile } from '../../../node/src/operations/cluster-config/kit-reader.ts';
+import { parseTlsPolicy } from '../../../node/src/store/server-flags/tls-policy.ts';
+import { parseReport } from '../../../node/src/operations/rotation/gates.ts';
+import { parsePolicy, writePolicy } from '../../../node/src/operations/rotation/policy.ts';
+import { decodeMembership, encodeMembership } from '../../../node/src/operations/pod/membership-json.ts';
+import { parseRecord } from '../../../node/src/operations/kubernetes/cluster-record.ts';
 import {
   jsonFromPeerReport,
   peerReportFromJson,
-} from '../../../node/src/integrity/stale-disk-check/peer-report-json.ts';
-import { messageFromJson, parseJson } from '../../../node/src/wire/json/from-json.ts';
-import { jsonFromMessage } from '../../../node/src/wire/json/to-json.ts';
+} from '../../../node/src/store/integrity/stale-disk-check/peer-report-json.ts';
+import { messageFromJson, parseJson } from '../../../node/src/foundation/wire/json/from-json.ts';
+import { jsonFromMessage } from '../../../node/src/foundation/wire/json/to-json.ts';
 import type { Target } from '../engine/target.ts';
 import { mutateJson } from '../support/json-mutator.ts';
 import { expectSame, expectThat } from './input.ts';

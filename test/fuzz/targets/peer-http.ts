@@ -1,28 +1,28 @@
 // Every request to the peer port gets exactly one response, with a status that etcd uses. A
 // database is received unchanged.
-import { concatBytes } from '../../../node/src/base/bytes.ts';
-import { EtcdError } from '../../../node/src/base/errors.ts';
-import type { Logger } from '../../../node/src/base/logger.ts';
-import { FakeClock } from '../../../node/src/base/testing/fake-clock.ts';
-import { encodeMessageFrame } from '../../../node/src/peer/codec/message.ts';
-import { newContext } from '../../../node/src/peer/context.ts';
-import { Routes } from '../../../node/src/peer/routes.ts';
-import type { Member } from '../../../node/src/server/member/member.ts';
-import { bytesFromIds } from '../../../node/src/server/peer-api/renewal-body.ts';
-import { encode } from '../../../node/src/wire/codec.ts';
-import { LeaseInternalRequest } from '../../../node/src/wire/gen/lease.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
+import { EtcdError } from '../../../node/src/foundation/base/errors.ts';
+import type { Logger } from '../../../node/src/foundation/base/logger.ts';
+import { FakeClock } from '../../../node/src/foundation/base/testing/fake-clock.ts';
+import { encodeMessageFrame } from '../../../node/src/store/peer/codec/message.ts';
+import { newContext } from '../../../node/src/store/peer/context.ts';
+import { Routes } from '../../../node/src/store/peer/routes.ts';
+import type { Member } from '../../../node/src/store/server/member/member.ts';
+import { bytesFromIds } from '../../../node/src/store/server/peer-api/renewal-body.ts';
+import { encode } from '../../../node/src/foundation/wire/codec.ts';
+import { LeaseInternalRequest } from '../../../node/src/foundation/wire/gen/lease.ts';
 import {
   Message,
   MessageType,
   Snapshot,
   SnapshotMetadata,
-} from '../../../node/src/wire/gen/raft.ts';
-import { LeaseKeepAliveRequest, LeaseTimeToLiveRequest } from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/raft.ts';
+import { LeaseKeepAliveRequest, LeaseTimeToLiveRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { Target } from '../engine/target.ts';
 import { FakeResponse, fakeRequest } from '../support/fake-http.ts';
-import { httpRoutes } from '../../../node/src/peer/index.ts';
-import { PEER_ROUTES } from '../../../node/src/wire/peer-routes.ts';
-import { peerEndpoints } from '../../../node/src/server/peer-api/peer-endpoints.ts';
+import { httpRoutes } from '../../../node/src/store/peer/index.ts';
+import { PEER_ROUTES } from '../../../node/src/foundation/wire/peer-routes.ts';
+import { peerEndpoints } from '../../../node/src/store/server/peer-api/peer-endpoints.ts';
 import { Parts, expectSame, expectThat, partOf } from './input.ts';
 
 const CLUSTER = 0xc1n;

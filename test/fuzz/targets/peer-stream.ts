@@ -1,17 +1,17 @@
 // Peer streams (chunked HTTP and framed Raft messages) decode the same however they are split, and
 // survive a round trip.
-import { concatBytes } from '../../../node/src/base/bytes.ts';
-import { type FrameDecoder, StreamFormatError } from '../../../node/src/peer/codec/frames.ts';
-import { ChunkedDecoder, parseResponseHead } from '../../../node/src/peer/codec/http-stream.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
+import { type FrameDecoder, StreamFormatError } from '../../../node/src/store/peer/codec/frames.ts';
+import { ChunkedDecoder, parseResponseHead } from '../../../node/src/store/peer/codec/http-stream.ts';
 import {
   MessageDecoder,
   MessageEncoder,
   type StreamEncoder,
-} from '../../../node/src/peer/codec/message.ts';
-import { MsgAppV2Decoder, MsgAppV2Encoder } from '../../../node/src/peer/codec/msg-app-v2.ts';
-import { Entry, Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
-import { DecodeError } from '../../../node/src/wire/reader.ts';
-import { Writer } from '../../../node/src/wire/writer.ts';
+} from '../../../node/src/store/peer/codec/message.ts';
+import { MsgAppV2Decoder, MsgAppV2Encoder } from '../../../node/src/store/peer/codec/msg-app-v2.ts';
+import { Entry, Message, MessageType } from '../../../node/src/foundation/wire/gen/raft.ts';
+import { DecodeError } from '../../../node/src/foundation/wire/reader.ts';
+import { Writer } from '../../../node/src/foundation/wire/writer.ts';
 import { FuzzRandom } from '../engine/random.ts';
 import type { Target } from '../engine/target.ts';
 import { Parts, expectSame, expectThat } from './input.ts';

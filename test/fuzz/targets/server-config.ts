@@ -3,18 +3,18 @@
 import { ftruncateSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { concatBytes } from '../../../node/src/base/bytes.ts';
-import { parseQuantity } from '../../../node/src/kubernetes/quantity.ts';
-import { parseTlsSettings } from '../../../node/src/server-flags/tls-settings.ts';
-import { collectFlags, type FlagSource } from '../../../node/src/server-flags/collect-flags.ts';
-import { parseInitialCluster } from '../../../node/src/server-flags/config.ts';
-import { durationMs } from '../../../node/src/server-flags/duration.ts';
-import { FLAG_SPECS, environmentName } from '../../../node/src/server-flags/flag-specs.ts';
-import { ConfigError } from '../../../node/src/server-flags/flag-values.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
+import { parseQuantity } from '../../../node/src/operations/kubernetes/quantity.ts';
+import { parseTlsSettings } from '../../../node/src/store/server-flags/tls-settings.ts';
+import { collectFlags, type FlagSource } from '../../../node/src/store/server-flags/collect-flags.ts';
+import { parseInitialCluster } from '../../../node/src/store/server-flags/config.ts';
+import { durationMs } from '../../../node/src/store/server-flags/duration.ts';
+import { FLAG_SPECS, environmentName } from '../../../node/src/store/server-flags/flag-specs.ts';
+import { ConfigError } from '../../../node/src/store/server-flags/flag-values.ts';
 import type { FuzzRandom } from '../engine/random.ts';
 import type { Target } from '../engine/target.ts';
 import { Parts, expectSame, expectThat } from './input.ts';
-import { buildConfig } from '../../../node/src/server-flags/build-config.ts';
+import { buildConfig } from '../../../node/src/store/server-flags/build-config.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'binnacle-fuzz-'));
 process.on('exit', () => rmSync(directory, { recursive: true, force: true }));

@@ -1,18 +1,18 @@
 // In a snapshot directory, partial files are removed, written files are checksummed, and a received
 // database appears whole or not at all.
 import { readFileSync } from 'node:fs';
-import { concatBytes } from '../../../node/src/base/bytes.ts';
-import { crc32c } from '../../../node/src/base/crc.ts';
-import { SILENT_LOGGER } from '../../../node/src/base/logger.ts';
-import { MemoryDisk } from '../../../node/src/base/testing/memory-disk.ts';
-import { SnapshotFiles } from '../../../node/src/storage/snapshot/index.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
+import { crc32c } from '../../../node/src/foundation/base/crc.ts';
+import { SILENT_LOGGER } from '../../../node/src/foundation/base/logger.ts';
+import { MemoryDisk } from '../../../node/src/foundation/base/testing/memory-disk.ts';
+import { SnapshotFiles } from '../../../node/src/store/storage/snapshot/index.ts';
 import {
   encodeSnapshotFile,
   snapshotFileName,
-} from '../../../node/src/storage/snapshot/snapshot-file.ts';
-import { decode, encode } from '../../../node/src/wire/codec.ts';
-import { ConfState, Snapshot, SnapshotMetadata } from '../../../node/src/wire/gen/raft.ts';
-import { ChecksummedSnapshot } from '../../../node/src/wire/gen/snap.ts';
+} from '../../../node/src/store/storage/snapshot/snapshot-file.ts';
+import { decode, encode } from '../../../node/src/foundation/wire/codec.ts';
+import { ConfState, Snapshot, SnapshotMetadata } from '../../../node/src/foundation/wire/gen/raft.ts';
+import { ChecksummedSnapshot } from '../../../node/src/foundation/wire/gen/snap.ts';
 import type { Target } from '../engine/target.ts';
 import { Parts, expectSame, expectThat, partOf } from './input.ts';
 
@@ -104,7 +104,7 @@ function seeds(): Uint8Array[] {
   const snapshot = (index: number): Uint8Array =>
     encode(Snapshot, Snapshot.create({ data: Buffer.from('{}'), metadata: metadata(index) }));
   const etcd = new URL(
-    '../../../node/src/storage/snapshot/testdata/etcd-3.7.3.snap',
+    '../../../node/src/store/storage/snapshot/testdata/etcd-3.7.3.snap',
     import.meta.url,
   );
   return [

@@ -1,20 +1,20 @@
 // A WAL with arbitrary contents is either rejected by name or read as far as its checksums are
 // valid, and it reopens to the same state.
 import { readFileSync } from 'node:fs';
-import { concatBytes } from '../../../node/src/base/bytes.ts';
-import { crc32c } from '../../../node/src/base/crc.ts';
-import { SILENT_LOGGER } from '../../../node/src/base/logger.ts';
-import { MemoryDisk } from '../../../node/src/base/testing/memory-disk.ts';
+import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
+import { crc32c } from '../../../node/src/foundation/base/crc.ts';
+import { SILENT_LOGGER } from '../../../node/src/foundation/base/logger.ts';
+import { MemoryDisk } from '../../../node/src/foundation/base/testing/memory-disk.ts';
 import {
   Wal,
   WalCorruptError,
   WalMismatchError,
   type WalState,
-} from '../../../node/src/storage/wal/index.ts';
-import { paddingOf, segmentName, writeFrameLength } from '../../../node/src/storage/wal/format.ts';
-import { encode } from '../../../node/src/wire/codec.ts';
-import { Entry, HardState } from '../../../node/src/wire/gen/raft.ts';
-import { Record, Snapshot } from '../../../node/src/wire/gen/record.ts';
+} from '../../../node/src/store/storage/wal/index.ts';
+import { paddingOf, segmentName, writeFrameLength } from '../../../node/src/store/storage/wal/format.ts';
+import { encode } from '../../../node/src/foundation/wire/codec.ts';
+import { Entry, HardState } from '../../../node/src/foundation/wire/gen/raft.ts';
+import { Record, Snapshot } from '../../../node/src/foundation/wire/gen/record.ts';
 import type { Target } from '../engine/target.ts';
 import { plainReplay } from '../oracles/wal.ts';
 import { Parts, expectSame, expectThat, partOf } from './input.ts';
@@ -176,7 +176,7 @@ function seeds(): Uint8Array[] {
     state(2, 2),
     entry(2, 2, 'other'),
   ]);
-  const etcd = new URL('../../../node/src/storage/wal/testdata/etcd-3.7.3.wal', import.meta.url);
+  const etcd = new URL('../../../node/src/store/storage/wal/testdata/etcd-3.7.3.wal', import.meta.url);
   const zero = Uint8Array.of(0, 0);
   return [
     concatBytes([zero, written, op(Op.Zeros, Uint8Array.of(40))]),

@@ -1,7 +1,7 @@
 // Plays histories on the kind cluster of the scenarios. HISTORIES lists other seeds or files.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
+import { isFullRun } from '../../../node/src/foundation/platform/testing/variants.ts';
 import { hostAddress, prepareCluster } from '../../e2e/cluster/kind.ts';
 import { Namespace } from '../../e2e/cluster/namespace.ts';
 import { startS3 } from '../../e2e/cluster/s3.ts';

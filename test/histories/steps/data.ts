@@ -1,5 +1,5 @@
 // Backups, restores and maintenance.
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { must } from '../invariants.ts';
 import { ancestry, contains, describe, isStateOf, type Write } from '../model.ts';
 import { archived, insist } from '../operator.ts';

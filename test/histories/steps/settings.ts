@@ -1,5 +1,5 @@
 // Changes of cluster.yaml, of users and of the release.
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { filesAt } from '../checks.ts';
 import { deploy, start } from '../operator.ts';
 import { PERMISSIONS, type Settings, type Site } from '../site.ts';

@@ -2,12 +2,12 @@
 import { globSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { readKeyFile } from '../../../node/src/backup/index.ts';
-import { Client } from '../../../node/src/client/index.ts';
+import { readKeyFile } from '../../../node/src/operations/backup/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type ClusterOptions, type TestCluster } from '../../support/cluster.ts';
 import { oracle } from '../../support/oracle.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { ArchiverProcess, archivedIn } from './archiver-process.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw } from './versitygw.ts';
 

@@ -2,11 +2,11 @@
 // is enabled.
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { DEFAULT_SETTINGS, openDestination, runArchiver } from '../../../node/src/backup/index.ts';
-import type { ClusterAccess } from '../../../node/src/cluster-access/access.ts';
-import { Client } from '../../../node/src/client/index.ts';
+import { DEFAULT_SETTINGS, openDestination, runArchiver } from '../../../node/src/operations/backup/index.ts';
+import type { ClusterAccess } from '../../../node/src/operations/cluster-access/access.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster } from '../../support/cluster.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const WAIT_MS = 60_000;
 const HOUR_MS = 3_600_000;

@@ -1,14 +1,14 @@
 // `binnacle archive` as a child process, and the archive that it writes.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { loadArchive } from '../../../node/src/backup/archive/catalog.ts';
-import { readEntries } from '../../../node/src/backup/archive/reader.ts';
-import { openDestination, type SealingKey } from '../../../node/src/backup/index.ts';
-import { decode } from '../../../node/src/wire/index.ts';
-import { EntryType } from '../../../node/src/wire/gen/raft.ts';
-import { InternalRaftRequest } from '../../../node/src/wire/gen/raft-internal.ts';
+import { loadArchive } from '../../../node/src/operations/backup/archive/catalog.ts';
+import { readEntries } from '../../../node/src/operations/backup/archive/reader.ts';
+import { openDestination, type SealingKey } from '../../../node/src/operations/backup/index.ts';
+import { decode } from '../../../node/src/foundation/wire/index.ts';
+import { EntryType } from '../../../node/src/foundation/wire/gen/raft.ts';
+import { InternalRaftRequest } from '../../../node/src/foundation/wire/gen/raft-internal.ts';
 import { BINARY } from '../../support/binary.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 export class ArchiverProcess implements Disposable {
   output = '';

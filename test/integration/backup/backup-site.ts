@@ -2,8 +2,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import type { Manifest } from '../../../node/src/backup/index.ts';
-import { Client } from '../../../node/src/client/index.ts';
+import type { Manifest } from '../../../node/src/operations/backup/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { run } from '../../support/process.ts';

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { openDestination } from '../../../node/src/backup/index.ts';
+import { openDestination } from '../../../node/src/operations/backup/index.ts';
 import {
   makeCertificates,
   type CertificateFiles,
-} from '../../../node/src/platform/testing/certificates.ts';
+} from '../../../node/src/foundation/platform/testing/certificates.ts';
 import { startForwardProxy } from './forward-proxy.ts';
 import { startStub } from './http-stub.ts';
 

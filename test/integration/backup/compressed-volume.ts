@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, type TestContext } from 'vitest';
-import type { KitBackup } from '../../../node/src/cluster-config/index.ts';
+import type { KitBackup } from '../../../node/src/operations/cluster-config/index.ts';
 import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
 import { startKitPod, type Settings } from './kit-pod.ts';
 

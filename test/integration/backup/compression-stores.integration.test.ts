@@ -1,8 +1,8 @@
 // The size of a compressed backup is unknown when its upload starts.
 import { randomBytes } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
-import type { Manifest } from '../../../node/src/backup/index.ts';
+import { variants } from '../../../node/src/foundation/platform/testing/variants.ts';
+import type { Manifest } from '../../../node/src/operations/backup/index.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { ZSTD, backupSite } from './backup-site.ts';
 import { AZURE, GCS, S3, STORE_ENVIRONMENT, available } from './stores.ts';

@@ -2,7 +2,7 @@
 import { createReadStream, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { requirePlain } from '../../../node/src/recovery/offline/compressed-snapshot.ts';
+import { requirePlain } from '../../../node/src/operations/recovery/offline/compressed-snapshot.ts';
 import { oracle } from '../../support/oracle.ts';
 import { run } from '../../support/process.ts';
 import { ZSTD, backupSite } from './backup-site.ts';

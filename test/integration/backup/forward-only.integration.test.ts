@@ -2,8 +2,8 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { Manifest } from '../../../node/src/backup/index.ts';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
+import type { Manifest } from '../../../node/src/operations/backup/index.ts';
+import { variants } from '../../../node/src/foundation/platform/testing/variants.ts';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { AccessHistory } from '../../support/forward-only.ts';

@@ -2,13 +2,13 @@
 import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { loadCatalog, openDestination } from '../../../node/src/backup/index.ts';
-import { Client } from '../../../node/src/client/index.ts';
+import { loadCatalog, openDestination } from '../../../node/src/operations/backup/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
 import { startStub } from './http-stub.ts';
-import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
+import { kitJson, testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 
 const kitFileOf = (path: string) => ({
   ...testKit({ mode: 'plain' }, 1),

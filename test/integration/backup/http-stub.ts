@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import type { CertificateFiles } from '../../../node/src/platform/testing/certificates.ts';
+import type { CertificateFiles } from '../../../node/src/foundation/platform/testing/certificates.ts';
 
 export async function startStub(listener: RequestListener, tls?: CertificateFiles) {
   const server =

@@ -5,10 +5,10 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Client, WatchCompactedError } from '../../../node/src/client/index.ts';
+import { Client, WatchCompactedError } from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { runBinnacle, type Outcome } from '../../support/run-binnacle.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 /** Generous, because other tests may be running. */
 const TIMEOUT_MS = 180_000;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster } from '../../support/cluster.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 test.each(['SIGTERM', 'SIGKILL'] as const)('%s leaves no member and no data', async (signal) => {
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-interrupted-'));

@@ -2,13 +2,13 @@
 // status ConfigMap.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Client } from '../../../node/src/client/index.ts';
-import type { KitBackup } from '../../../node/src/cluster-config/index.ts';
-import { FakeApi } from '../../../node/src/kubernetes/testing/fake-api.ts';
-import type { BackupStatus } from '../../../node/src/wire/backup-status.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import type { KitBackup } from '../../../node/src/operations/cluster-config/index.ts';
+import { FakeApi } from '../../../node/src/operations/kubernetes/testing/fake-api.ts';
+import type { BackupStatus } from '../../../node/src/foundation/wire/backup-status.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
+import { kitJson, testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 
 const KIT = { ...testKit({ mode: 'plain' }, 1), namespace: 'shop' };
 const BACKUP = {

@@ -8,7 +8,7 @@ import { parseAllDocuments } from 'yaml';
 import { commandsOf } from '../../support/manual.ts';
 import { oracle, repositoryDirectory } from '../../support/paths.ts';
 import { runInShell } from '../../support/shell.ts';
-import { parseKitFile } from '../../../node/src/cluster-config/kit-reader.ts';
+import { parseKitFile } from '../../../node/src/operations/cluster-config/kit-reader.ts';
 
 interface Rendered {
   readonly kind: string;

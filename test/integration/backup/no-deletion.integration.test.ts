@@ -10,7 +10,7 @@ import {
   openDestination,
   run,
   statusFile,
-} from '../../../node/src/backup/index.ts';
+} from '../../../node/src/operations/backup/index.ts';
 import { startCluster } from '../../support/cluster.ts';
 
 test('a run that cannot delete old backups or write its status still succeeds, so it is not retried', async () => {

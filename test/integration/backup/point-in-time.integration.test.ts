@@ -5,10 +5,10 @@ import { appendFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { runBinnacle, type Outcome } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { ArchiverProcess } from './archiver-process.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw, type S3Server } from './versitygw.ts';
 

@@ -3,10 +3,10 @@
 import { readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { ArchiverProcess } from './archiver-process.ts';
 
 const TIMEOUT_MS = 300_000;

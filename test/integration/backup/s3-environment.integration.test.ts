@@ -11,12 +11,12 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { openDestination } from '../../../node/src/backup/destinations/open-destination.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { openDestination } from '../../../node/src/operations/backup/destinations/open-destination.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import {
   makeCertificates,
   type CertificateFiles,
-} from '../../../node/src/platform/testing/certificates.ts';
+} from '../../../node/src/foundation/platform/testing/certificates.ts';
 import { startForwardProxy } from './forward-proxy.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw, type S3Server } from './versitygw.ts';
 

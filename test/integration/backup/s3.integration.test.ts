@@ -5,8 +5,8 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { withoutChecksums } from '../../../node/src/storage/backend/testing/raw-file.ts';
-import { Client } from '../../../node/src/client/index.ts';
+import { withoutChecksums } from '../../../node/src/store/storage/backend/testing/raw-file.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { runBinnacle, type Outcome } from '../../support/run-binnacle.ts';
 import { startCuttingProxy, type CuttingProxy } from '../../support/cutting-proxy.ts';

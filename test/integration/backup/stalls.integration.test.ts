@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, test, vi, type TestContext } from 'vitest';
-import { CloudDestination } from '../../../node/src/backup/destinations/cloud-destination.ts';
+import { CloudDestination } from '../../../node/src/operations/backup/destinations/cloud-destination.ts';
 import {
   openDestination,
   openService,
-} from '../../../node/src/backup/destinations/open-destination.ts';
-import { StallError } from '../../../node/src/backup/destinations/stall-limit.ts';
+} from '../../../node/src/operations/backup/destinations/open-destination.ts';
+import { StallError } from '../../../node/src/operations/backup/destinations/stall-limit.ts';
 import type { Direction } from '../../support/cutting-proxy.ts';
 import { AZURE, GCS, S3, STORE_ENVIRONMENT, available } from './stores.ts';
 

@@ -5,9 +5,9 @@ import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { createLockedBucket } from '../../../node/src/backup/testing/locked-bucket.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { createLockedBucket } from '../../../node/src/operations/backup/testing/locked-bucket.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { oracle } from '../../support/oracle.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw } from './versitygw.ts';
 

@@ -10,11 +10,11 @@ import { fileURLToPath } from 'node:url';
 import { get as getPlain } from 'node:http';
 import { get as getSecure } from 'node:https';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { withTemporaryMember } from '../../../node/src/backup/index.ts';
-import { Client } from '../../../node/src/client/index.ts';
+import { withTemporaryMember } from '../../../node/src/operations/backup/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../../node/src/cli/main.ts', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../../../node/src/tools/cli/main.ts', import.meta.url));
 const { argv, execArgv } = process;
 let cluster: TestCluster;
 

@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { closeSync, mkdirSync, mkdtempSync, openSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import type { CertificateFiles } from '../../../node/src/platform/testing/certificates.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
+import type { CertificateFiles } from '../../../node/src/foundation/platform/testing/certificates.ts';
 import { oracle } from '../../support/oracle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 export const BUCKET = 'backups';
 export const CREDENTIALS = { AWS_ACCESS_KEY_ID: 'tester', AWS_SECRET_ACCESS_KEY: 'test-secret' };

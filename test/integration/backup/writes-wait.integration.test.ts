@@ -6,11 +6,11 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const BILLION = 1_000_000_000;
 const WRITERS = 24;

@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { runProgram } from '../../../node/src/terminal/commands.ts';
-import { CTL } from '../../../node/src/cli/ctl.ts';
+import { runProgram } from '../../../node/src/tools/terminal/commands.ts';
+import { CTL } from '../../../node/src/tools/cli/ctl.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { oracle } from '../../support/oracle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const etcdctl = oracle('etcdctl');
 const etcd = oracle('etcd');

@@ -2,9 +2,9 @@
 import { Readable } from 'node:stream';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import * as api from '../../../node/src/client/index.ts';
-import { unlessAborted } from '../../../node/src/client/retry.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import * as api from '../../../node/src/foundation/client/index.ts';
+import { unlessAborted } from '../../../node/src/foundation/client/retry.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { startCuttingProxy } from '../../support/cutting-proxy.ts';
 import { oddCalls } from './odd-calls.ts';

@@ -2,11 +2,11 @@
 // when their tokens become invalid.
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { CtlProcess } from '../cli/ctl-process.ts';
 import type { Outcome } from '../../support/run-binnacle.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 let cluster: TestCluster;
 const clients: Client[] = [];

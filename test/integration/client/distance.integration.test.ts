@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { scratchDirectory, serverBinary } from '../../support/paths.ts';
 import { run } from '../../support/process.ts';

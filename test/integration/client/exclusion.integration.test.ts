@@ -7,8 +7,8 @@ import {
   Mutex,
   type CallOptions,
   type Session,
-} from '../../../node/src/client/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+} from '../../../node/src/foundation/client/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import * as fc from 'fast-check';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { startCuttingProxy } from '../../support/cutting-proxy.ts';

@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { OTHER_SERVERS } from '../../support/other-servers.ts';
 import { serverBinary } from '../../support/paths.ts';

@@ -6,8 +6,8 @@ import {
   LockLostError,
   Mutex,
   type Session,
-} from '../../../node/src/client/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+} from '../../../node/src/foundation/client/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { oracle } from '../../support/paths.ts';

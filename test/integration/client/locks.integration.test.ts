@@ -12,7 +12,7 @@ import {
   LockLostError,
   Mutex,
   type Session,
-} from '../../../node/src/client/index.ts';
+} from '../../../node/src/foundation/client/index.ts';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { startCuttingProxy } from '../../support/cutting-proxy.ts';

@@ -2,8 +2,8 @@
 import { Readable } from 'node:stream';
 import { inspect } from 'node:util';
 import { z } from 'zod';
-import type * as current from '../../../node/src/client/index.ts';
-import type { Client, Session } from '../../../node/src/client/index.ts';
+import type * as current from '../../../node/src/foundation/client/index.ts';
+import type { Client, Session } from '../../../node/src/foundation/client/index.ts';
 
 type Api = typeof current;
 

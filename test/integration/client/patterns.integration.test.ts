@@ -11,9 +11,9 @@ import {
   NotLeaderError,
   UnknownOutcomeError,
   type Transaction,
-} from '../../../node/src/client/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
+} from '../../../node/src/foundation/client/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import { randomFrom } from '../../../node/src/operations/reconcile/testing/random.ts';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { startCuttingProxy } from '../../support/cutting-proxy.ts';

@@ -2,9 +2,9 @@
 import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import { randomFrom } from '../../../node/src/operations/reconcile/testing/random.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { APP, enableAuth, ROOT } from '../../support/prefix-user.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';

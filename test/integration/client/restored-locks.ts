@@ -7,8 +7,8 @@ import {
   Mutex,
   type ClientOptions,
   type Session,
-} from '../../../node/src/client/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+} from '../../../node/src/foundation/client/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 export const PREFIX = 'queues/';
 const NAMES = ['lock-a', 'lock-b', 'election'].map((name) => PREFIX + name);

@@ -1,7 +1,7 @@
 // What the transactions of one client cost each other, for each way of sharing keys.
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { Client, type Transaction } from '../../../node/src/client/index.ts';
-import { LocalTurns } from '../../../node/src/client/local-turns.ts';
+import { Client, type Transaction } from '../../../node/src/foundation/client/index.ts';
+import { LocalTurns } from '../../../node/src/foundation/client/local-turns.ts';
 import { SHAPES } from '../../support/transaction-shapes.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 

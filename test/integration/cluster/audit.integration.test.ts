@@ -4,18 +4,18 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { textFromUtf8, utf8FromText } from '../../../node/src/base/index.ts';
-import { PermissionType } from '../../../node/src/wire/gen/auth.ts';
+import { textFromUtf8, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { PermissionType } from '../../../node/src/foundation/wire/gen/auth.ts';
 import {
   AuthService,
   ClusterService,
   KVService,
   LeaseService,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../../support/caller.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const WRITERS = 20;
 const WRITES = 1_000;

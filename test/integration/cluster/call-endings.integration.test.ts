@@ -9,15 +9,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { AuthService, MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { AuthService, MaintenanceService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { run } from '../../support/process.ts';
 import { Caller } from '../../support/caller.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import type { TestMember } from '../../support/member.ts';
 import { oracle } from '../../support/oracle.ts';
 import { RawCall } from '../../support/raw-call.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const etcd = oracle('etcd');
 const etcdctl = oracle('etcdctl');

@@ -4,19 +4,19 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { utf8FromText } from '../../../node/src/base/index.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
 import {
   AlarmAction,
   AlarmType,
   ClusterService,
   KVService,
   MaintenanceService,
-} from '../../../node/src/wire/gen/rpc.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { Caller, errorOf } from '../../support/caller.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 let directory: string;
 let cluster: TestCluster | undefined;

@@ -5,12 +5,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { extension, issue } from '../../../node/src/platform/testing/certificate-issuer.ts';
-import { DnsServer } from '../../../node/src/platform/testing/dns-server.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { extension, issue } from '../../../node/src/foundation/platform/testing/certificate-issuer.ts';
+import { DnsServer } from '../../../node/src/foundation/platform/testing/dns-server.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { Background, run } from '../../support/process.ts';
 import { BINARY } from '../../support/binary.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const canMount =
   spawnSync('unshare', ['-m', 'mount', '--bind', '/etc/hosts', '/etc/hosts']).status === 0;

@@ -1,10 +1,10 @@
 // A leader transfers leadership before it stops, so clients of the other members see only a brief
 // pause.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import type { TestMember } from '../../support/member.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const WRITERS = 8;
 let cluster: TestCluster;

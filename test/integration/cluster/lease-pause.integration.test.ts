@@ -1,8 +1,8 @@
 // A frozen container or a VM migration must not end the sessions of clients.
 import { expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster } from '../../support/cluster.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const TTL_SECONDS = 6;
 

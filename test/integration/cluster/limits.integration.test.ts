@@ -4,7 +4,7 @@ import { run, type Outcome } from '../../support/process.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { oracle } from '../../support/oracle.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const etcdctl = oracle('etcdctl');
 if (etcdctl === undefined)

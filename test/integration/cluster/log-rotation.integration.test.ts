@@ -7,7 +7,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const MEGABYTE = 1024 * 1024;
 const LINE_BYTES = 40_000;

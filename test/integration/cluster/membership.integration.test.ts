@@ -1,17 +1,17 @@
 // Membership changes in a running cluster: adding, promoting, updating and removing members.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { readFileSync } from 'node:fs';
-import { utf8FromText } from '../../../node/src/base/index.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
 import {
   ClusterService,
   KVService,
   MaintenanceService,
   type Member,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller, errorOf } from '../../support/caller.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import type { TestMember } from '../../support/member.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 /** Keeps so few entries that a new member needs a snapshot. */
 const FEW_ENTRIES = ['--snapshot-count', '100', '--snapshot-catchup-entries', '10'];

@@ -1,7 +1,7 @@
 // The peer metrics that members of one cluster export.
 import { afterEach, expect, test } from 'vitest';
-import { formatId, utf8FromText } from '../../../node/src/base/index.ts';
-import { KVService, MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
+import { formatId, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { KVService, MaintenanceService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../../support/caller.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import type { TestMember } from '../../support/member.ts';

@@ -1,8 +1,8 @@
 // Automatic recovery from NOSPACE never discards history that no setting has given up.
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { startCluster } from '../../support/cluster.ts';
 
 test('without a retention, a full database keeps its history until a person compacts it', async () => {

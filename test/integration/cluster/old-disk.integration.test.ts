@@ -2,10 +2,10 @@
 // lost entries that it acknowledged, which must not cause the cluster to lose them.
 import { cp, readFile, rm } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import type { TestMember } from '../../support/member.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const BATCH = 50;
 let cluster: TestCluster;

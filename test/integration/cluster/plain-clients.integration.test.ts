@@ -2,10 +2,10 @@
 // test/clients repeats this with real libraries, and test/simulation with every kind of call.
 import { connect } from 'node:http2';
 import { expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { messageFrame } from '../../../node/src/rpc/testing/raw-client.ts';
-import { WatchCreateRequest, WatchRequest, WatchService } from '../../../node/src/wire/gen/rpc.ts';
-import { encode } from '../../../node/src/wire/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { messageFrame } from '../../../node/src/store/rpc/testing/raw-client.ts';
+import { WatchCreateRequest, WatchRequest, WatchService } from '../../../node/src/foundation/wire/gen/rpc.ts';
+import { encode } from '../../../node/src/foundation/wire/index.ts';
 import { startCluster } from '../../support/cluster.ts';
 
 const FRAME_HEADER_BYTES = 9;

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { utf8FromText } from '../../../node/src/base/index.ts';
-import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { KVService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../../support/caller.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 

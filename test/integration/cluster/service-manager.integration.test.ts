@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { NotifySocket } from '../../../node/src/platform/testing/notify-socket.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { NotifySocket } from '../../../node/src/foundation/platform/testing/notify-socket.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { TestMember } from '../../support/member.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 test('a member of a two-member cluster is ready only once both are running', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-service-'));

@@ -1,8 +1,8 @@
 // A member tells its clients to come, or to go, only when that helps them.
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 
 let cluster: TestCluster;

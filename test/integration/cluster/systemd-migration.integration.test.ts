@@ -6,12 +6,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { BINARY } from '../../support/binary.ts';
 import { oracle } from '../../support/oracle.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const etcd = oracle('etcd');
 if (etcd === undefined)

@@ -1,7 +1,7 @@
 // --enable-distributed-tracing: a collector receives the same spans as from etcd.
 import { existsSync, readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { utf8FromText } from '../../../node/src/base/index.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
 import {
   ClusterService,
   Compare,
@@ -13,14 +13,14 @@ import {
   WatchCreateRequest,
   WatchRequest,
   WatchService,
-} from '../../../node/src/wire/gen/rpc.ts';
-import { LockService } from '../../../node/src/wire/gen/v3lock.ts';
-import type { Method } from '../../../node/src/wire/index.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
+import { LockService } from '../../../node/src/foundation/wire/gen/v3lock.ts';
+import type { Method } from '../../../node/src/foundation/wire/index.ts';
 import { Caller, errorOf } from '../../support/caller.ts';
 import { startCluster, type ClusterOptions, type TestCluster } from '../../support/cluster.ts';
 import { oracle } from '../../support/paths.ts';
 import { TraceCollector, type ReceivedSpan } from '../../support/trace-collector.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const ETCD = oracle('etcd');
 const hasEtcd = existsSync(ETCD);

@@ -2,14 +2,14 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { utf8FromText } from '../../../node/src/base/index.ts';
-import { ClusterService, KVService, MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { ClusterService, KVService, MaintenanceService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../../support/caller.ts';
 import { startCluster, type Place, type TestCluster } from '../../support/cluster.ts';
 import type { TestMember } from '../../support/member.ts';
 import { oracle } from '../../support/oracle.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 /** Keeps so few entries that a restarted member needs a snapshot. */
 const FEW_ENTRIES = ['--snapshot-count', '50', '--snapshot-catchup-entries', '5'];

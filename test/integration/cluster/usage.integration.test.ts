@@ -1,10 +1,10 @@
 // Compares the usage that real members report with a count of their data.
 import { expect, test } from 'vitest';
-import { textFromUtf8 } from '../../../node/src/base/index.ts';
-import { Client, type UsageResult } from '../../../node/src/client/index.ts';
+import { textFromUtf8 } from '../../../node/src/foundation/base/index.ts';
+import { Client, type UsageResult } from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 /** [keys, live, history] by prefix, from each member. */
 async function sizesTold(client: Client, cluster: TestCluster) {

@@ -3,10 +3,10 @@
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
-import { usedPages } from '../../../node/src/storage/backend/testing/raw-file.ts';
+import { variants } from '../../../node/src/foundation/platform/testing/variants.ts';
+import { usedPages } from '../../../node/src/store/storage/backend/testing/raw-file.ts';
 import type { TestMember } from '../../support/member.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { DamagedCluster, WAIT_MS, logOf } from './damaged-cluster.ts';
 import { databaseFile, overwrite } from './stopped-member.ts';
 

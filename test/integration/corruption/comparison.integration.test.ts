@@ -3,8 +3,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
-import { withoutChecksums } from '../../../node/src/storage/backend/testing/raw-file.ts';
+import { isFullRun } from '../../../node/src/foundation/platform/testing/variants.ts';
+import { withoutChecksums } from '../../../node/src/store/storage/backend/testing/raw-file.ts';
 import { keptDatabases, replaceText } from '../../support/damage.ts';
 import type { TestMember } from '../../support/member.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';

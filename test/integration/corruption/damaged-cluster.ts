@@ -1,13 +1,13 @@
 // A cluster with one known value, for tests that damage its databases.
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { samplesIn } from '../../../node/src/client/metrics-text.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { samplesIn } from '../../../node/src/foundation/client/metrics-text.ts';
 import { startCluster, type ClusterOptions, type TestCluster } from '../../support/cluster.ts';
 import { databaseHas, keptDatabases, replaceText } from '../../support/damage.ts';
 import type { TestMember } from '../../support/member.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 export const GOOD = 'balance=1000';
 export const BAD = 'balance=9000';

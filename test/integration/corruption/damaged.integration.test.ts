@@ -5,11 +5,11 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { utf8FromText } from '../../../node/src/base/index.ts';
-import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { KVService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../../support/caller.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import {
   databaseFile,
   fingerprint,

@@ -3,12 +3,12 @@
 import { cp, readFile, rename, rm, truncate, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { ETCD, MixedCluster, NOT_BUILT } from '../migration/mixed-cluster.ts';
 import { databaseHas } from '../../support/damage.ts';
 import { doctorFinding } from '../../support/doctor.ts';
 import type { TestMember } from '../../support/member.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const SHORT_LOG = ['--snapshot-count=10', '--snapshot-catchup-entries=2'];
 const STOPPED = "its data contradicts the cluster's history";

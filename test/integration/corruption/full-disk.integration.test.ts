@@ -5,12 +5,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { textFromUtf8, utf8FromText } from '../../../node/src/base/index.ts';
-import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { textFromUtf8, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { KVService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../../support/caller.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 /** Space for one WAL segment (64 MB) and a little more. */
 const DISK_BYTES = 72 * 1024 * 1024;

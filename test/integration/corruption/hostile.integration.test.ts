@@ -4,18 +4,18 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, beforeEach, afterEach, expect, test } from 'vitest';
-import { utf8FromText } from '../../../node/src/base/index.ts';
-import { encode } from '../../../node/src/wire/index.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { encode } from '../../../node/src/foundation/wire/index.ts';
 import {
   KVService,
   RangeRequest,
   WatchCreateRequest,
   WatchRequest,
   WatchService,
-} from '../../../node/src/wire/gen/rpc.ts';
-import { settingsFrame } from '../../../node/src/rpc/h2/frames.ts';
-import { CLIENT_PREFACE, ErrorCode, FrameType } from '../../../node/src/rpc/h2/protocol.ts';
-import type { HeaderPair } from '../../../node/src/rpc/hpack/encoder.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
+import { settingsFrame } from '../../../node/src/store/rpc/h2/frames.ts';
+import { CLIENT_PREFACE, ErrorCode, FrameType } from '../../../node/src/store/rpc/h2/protocol.ts';
+import type { HeaderPair } from '../../../node/src/store/rpc/hpack/encoder.ts';
 import {
   RawClient,
   REQUEST,
@@ -24,10 +24,10 @@ import {
   headersFrame,
   messageFrame,
   uint32,
-} from '../../../node/src/rpc/testing/raw-client.ts';
+} from '../../../node/src/store/rpc/testing/raw-client.ts';
 import { Caller } from '../../support/caller.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const MIB = 1024 * 1024;
 /** Unsent responses are limited to 160 MiB. Uncollected garbage comes on top of that. */

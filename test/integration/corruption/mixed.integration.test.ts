@@ -5,7 +5,7 @@ import { ETCD, MixedCluster, NOT_BUILT } from '../migration/mixed-cluster.ts';
 import { databaseHas, keptDatabases, replaceText } from '../../support/damage.ts';
 import { doctorFinding } from '../../support/doctor.ts';
 import type { TestMember } from '../../support/member.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { BAD, FREQUENT_SNAPSHOTS, GOOD, TIMEOUT } from './damaged-cluster.ts';
 
 test('a damaged leader lets etcd send the snapshot, and is replaced', TIMEOUT, async ({ skip }) => {

@@ -1,9 +1,9 @@
 // While no key exists, healthy members can report different hashes for the same revision.
 import { readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
-import { Client } from '../../../node/src/client/index.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { variants } from '../../../node/src/foundation/platform/testing/variants.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { ETCD, MixedCluster, NOT_BUILT } from '../migration/mixed-cluster.ts';
 
 const SHORT_LOG = ['--snapshot-count=10', '--snapshot-catchup-entries=5'];

@@ -3,11 +3,11 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { ETCD, MixedCluster, NOT_BUILT, logOf } from '../migration/mixed-cluster.ts';
 import type { TestMember } from '../../support/member.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 async function snapshotWith({ cluster }: MixedCluster, value: string): Promise<string> {
   using client = new Client({ endpoints: [cluster.member(0).clientUrl] });

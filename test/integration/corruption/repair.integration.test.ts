@@ -2,14 +2,14 @@
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { commandsOf, withValues } from '../../support/manual.ts';
 import type { ClusterOptions } from '../../support/cluster.ts';
 import { breakPage, databaseHas, keptDatabases, replaceText } from '../../support/damage.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 import { runInShell, shellFor } from '../../support/shell.ts';
 import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { Writer } from '../../support/writer.ts';
 import {
   BAD,

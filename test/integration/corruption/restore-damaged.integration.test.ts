@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { commandsOf, withValues } from '../../support/manual.ts';
 import { replaceText } from '../../support/damage.ts';
 import { runInShell, shellFor } from '../../support/shell.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync, readdirSync, statSync, writeSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { runBinnacle, type Outcome } from '../../support/run-binnacle.ts';
 
 export const walDirectory = (dataDir: string): string => join(dataDir, 'member', 'wal');

@@ -1,11 +1,11 @@
 // One gRPC call on a new connection, without the retries of the client library.
 import { connect } from 'node:http2';
-import { encode } from '../../../node/src/wire/index.ts';
+import { encode } from '../../../node/src/foundation/wire/index.ts';
 import {
   AuthenticateRequest,
   LeaseGrantRequest,
   RangeRequest,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { Entries } from './installation.ts';
 
 export type Call = readonly [method: string, request: Uint8Array];

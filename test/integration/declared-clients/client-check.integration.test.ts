@@ -1,9 +1,9 @@
 // The check with which a rollout finds out whether a member serves its clients.
 import { expect, test } from 'vitest';
-import { openClient } from '../../../node/src/cluster-access/access.ts';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
-import { clientCheck } from '../../../node/src/reconcile/rollout/client-check.ts';
-import { testClient } from '../../../node/src/cluster-config/testing/kit.ts';
+import { openClient } from '../../../node/src/operations/cluster-access/access.ts';
+import { variants } from '../../../node/src/foundation/platform/testing/variants.ts';
+import { clientCheck } from '../../../node/src/operations/reconcile/rollout/client-check.ts';
+import { testClient } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { Installation } from './installation.ts';
 
 const CLIENTS = [

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { FakeApi } from '../../../node/src/kubernetes/testing/fake-api.ts';
-import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
+import { FakeApi } from '../../../node/src/operations/kubernetes/testing/fake-api.ts';
+import { kitJson, testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { BINARY } from '../../support/binary.ts';
 
 test('exits with status 0 when its pod is deleted', async () => {

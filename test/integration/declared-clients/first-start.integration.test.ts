@@ -1,6 +1,6 @@
 // A cluster with declared clients admits only its own tools until it has their users.
 import { expect, test } from 'vitest';
-import { testClient } from '../../../node/src/cluster-config/testing/kit.ts';
+import { testClient } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { GRANT_LEASE, attempt, logIn, read } from './attempt.ts';
 import { Installation } from './installation.ts';
 

@@ -4,10 +4,10 @@ import { X509Certificate } from 'node:crypto';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DEFAULT_SETTINGS, openDestination, save } from '../../../node/src/backup/index.ts';
-import type { ClusterAccess } from '../../../node/src/cluster-access/access.ts';
-import { kitCluster } from '../../../node/src/cluster-access/kit-cluster.ts';
-import type { KitFile, KitTls } from '../../../node/src/cluster-config/index.ts';
+import { DEFAULT_SETTINGS, openDestination, save } from '../../../node/src/operations/backup/index.ts';
+import type { ClusterAccess } from '../../../node/src/operations/cluster-access/access.ts';
+import { kitCluster } from '../../../node/src/operations/cluster-access/kit-cluster.ts';
+import type { KitFile, KitTls } from '../../../node/src/operations/cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   PODS,
@@ -16,22 +16,22 @@ import {
   STATEFUL_SETS,
   clientRoleName,
   type KitClient,
-} from '../../../node/src/kubernetes/index.ts';
-import { issueLeaf, readAuthority } from '../../../node/src/pki/index.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
-import { parseReport } from '../../../node/src/rotation/gates.ts';
-import { textsOf } from '../../../node/src/rotation/entries.ts';
-import { ROLES } from '../../../node/src/rotation/names.ts';
-import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
-import { runTask } from '../../../node/src/reconcile/testing/run-task.ts';
-import { problemText } from '../../../node/src/reconcile/clients/accounts.ts';
-import { CertManager } from '../../../node/src/rotation/testing/cert-manager.ts';
-import { ISSUER_SETTINGS, putLeaf } from '../../../node/src/rotation/testing/issuers.ts';
-import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
-import { MemoryApi } from '../../../node/src/kubernetes/testing/memory-api.ts';
-import { restore } from '../../../node/src/recovery/index.ts';
+} from '../../../node/src/operations/kubernetes/index.ts';
+import { issueLeaf, readAuthority } from '../../../node/src/foundation/pki/index.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import { ClientJob } from '../../../node/src/operations/reconcile/clients/job.ts';
+import { parseReport } from '../../../node/src/operations/rotation/gates.ts';
+import { textsOf } from '../../../node/src/operations/rotation/entries.ts';
+import { ROLES } from '../../../node/src/operations/rotation/names.ts';
+import { CertificateTask } from '../../../node/src/operations/reconcile/certificate-task.ts';
+import { runTask } from '../../../node/src/operations/reconcile/testing/run-task.ts';
+import { problemText } from '../../../node/src/operations/reconcile/clients/accounts.ts';
+import { CertManager } from '../../../node/src/operations/rotation/testing/cert-manager.ts';
+import { ISSUER_SETTINGS, putLeaf } from '../../../node/src/operations/rotation/testing/issuers.ts';
+import { kitJson, testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
+import { MemoryApi } from '../../../node/src/operations/kubernetes/testing/memory-api.ts';
+import { restore } from '../../../node/src/operations/recovery/index.ts';
 import { TestMember } from '../../support/member.ts';
 import { MountedDirectory } from '../tls/mounted-directory.ts';
 

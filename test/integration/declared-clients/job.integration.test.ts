@@ -6,8 +6,8 @@ import {
   Client,
   optionsFromEnvironment,
   type ClientOptions,
-} from '../../../node/src/client/index.ts';
-import type { KitTls } from '../../../node/src/cluster-config/index.ts';
+} from '../../../node/src/foundation/client/index.ts';
+import type { KitTls } from '../../../node/src/operations/cluster-config/index.ts';
 import {
   CERTIFICATES,
   CONFIG_MAPS,
@@ -16,19 +16,19 @@ import {
   SECRETS,
   clientRoleName,
   type KitClient,
-} from '../../../node/src/kubernetes/index.ts';
-import { parseClientState } from '../../../node/src/server-flags/client-state.ts';
-import { base64, textsOf } from '../../../node/src/rotation/entries.ts';
-import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
-import { ClientTask } from '../../../node/src/reconcile/clients/task.ts';
-import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
-import { runTask } from '../../../node/src/reconcile/testing/run-task.ts';
-import { problemText } from '../../../node/src/reconcile/clients/accounts.ts';
-import { ISSUER_SETTINGS } from '../../../node/src/rotation/testing/issuers.ts';
-import { START_MS, testClient, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
-import { SimulatedCluster } from '../../../node/src/reconcile/testing/simulated-cluster.ts';
-import { isTrusted } from '../../../node/src/rotation/testing/trust.ts';
-import { TestServer } from '../../../node/src/testing/index.ts';
+} from '../../../node/src/operations/kubernetes/index.ts';
+import { parseClientState } from '../../../node/src/store/server-flags/client-state.ts';
+import { base64, textsOf } from '../../../node/src/operations/rotation/entries.ts';
+import { ClientJob } from '../../../node/src/operations/reconcile/clients/job.ts';
+import { ClientTask } from '../../../node/src/operations/reconcile/clients/task.ts';
+import { CertificateTask } from '../../../node/src/operations/reconcile/certificate-task.ts';
+import { runTask } from '../../../node/src/operations/reconcile/testing/run-task.ts';
+import { problemText } from '../../../node/src/operations/reconcile/clients/accounts.ts';
+import { ISSUER_SETTINGS } from '../../../node/src/operations/rotation/testing/issuers.ts';
+import { START_MS, testClient, testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
+import { SimulatedCluster } from '../../../node/src/operations/reconcile/testing/simulated-cluster.ts';
+import { isTrusted } from '../../../node/src/operations/rotation/testing/trust.ts';
+import { TestServer } from '../../../node/src/tools/testing/index.ts';
 
 const GRACE_MS = 60_000;
 const OPTIONS = { gateTimeoutMs: 120_000, clientGraceMs: GRACE_MS };

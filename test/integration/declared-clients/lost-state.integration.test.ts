@@ -1,9 +1,9 @@
 // Objects are lost or rolled back, for clients with passwords and with certificates of each issuer.
 import { expect, test } from 'vitest';
-import { testClient } from '../../../node/src/cluster-config/testing/kit.ts';
+import { testClient } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { Installation } from './installation.ts';
 import { expectNothingOpens, LOST_STATE_TIMEOUT_MS } from './lost-state.ts';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
+import { variants } from '../../../node/src/foundation/platform/testing/variants.ts';
 
 test.concurrent.each(
   variants([

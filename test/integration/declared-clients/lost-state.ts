@@ -4,7 +4,7 @@
 import { X509Certificate } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect } from 'vitest';
-import type { KitTls } from '../../../node/src/cluster-config/index.ts';
+import type { KitTls } from '../../../node/src/operations/cluster-config/index.ts';
 import {
   CONFIG_MAPS,
   RBAC_ROLES,
@@ -14,10 +14,10 @@ import {
   type KitClient,
   type KubernetesObject,
   type Resource,
-} from '../../../node/src/kubernetes/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { readableCertificates } from '../../../node/src/rotation/certificates.ts';
-import { testClient } from '../../../node/src/cluster-config/testing/kit.ts';
+} from '../../../node/src/operations/kubernetes/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import { readableCertificates } from '../../../node/src/operations/rotation/certificates.ts';
+import { testClient } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { GRANT_LEASE, attempt, logIn, read } from './attempt.ts';
 import { Installation, type Entries } from './installation.ts';
 

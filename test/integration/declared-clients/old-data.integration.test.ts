@@ -1,7 +1,7 @@
 // Data from before authentication was enabled comes back.
 import { expect, test, vi } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { testClient } from '../../../node/src/cluster-config/testing/kit.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { testClient } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { GRANT_LEASE, attempt, logIn, read } from './attempt.ts';
 import { Installation } from './installation.ts';
 

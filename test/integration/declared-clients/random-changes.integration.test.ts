@@ -1,21 +1,21 @@
 // Random configurations, manual changes and interrupted runs, against a real member.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import type { KitClient } from '../../../node/src/kubernetes/index.ts';
-import type { Ledger } from '../../../node/src/server-flags/client-state.ts';
-import { accountOf, assignUsers } from '../../../node/src/reconcile/clients/accounts.ts';
-import { Ownership } from '../../../node/src/reconcile/clients/ownership.ts';
-import { grantOf, type Grant } from '../../../node/src/reconcile/clients/permissions.ts';
-import { changeRole, grantsOf } from '../../../node/src/reconcile/clients/store.ts';
-import { syncAccounts } from '../../../node/src/reconcile/clients/sync-accounts.ts';
-import { testClient } from '../../../node/src/cluster-config/testing/kit.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import type { KitClient } from '../../../node/src/operations/kubernetes/index.ts';
+import type { Ledger } from '../../../node/src/store/server-flags/client-state.ts';
+import { accountOf, assignUsers } from '../../../node/src/operations/reconcile/clients/accounts.ts';
+import { Ownership } from '../../../node/src/operations/reconcile/clients/ownership.ts';
+import { grantOf, type Grant } from '../../../node/src/operations/reconcile/clients/permissions.ts';
+import { changeRole, grantsOf } from '../../../node/src/operations/reconcile/clients/store.ts';
+import { syncAccounts } from '../../../node/src/operations/reconcile/clients/sync-accounts.ts';
+import { testClient } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import {
   anyPermission,
   declaredPermissions,
   rightsOf,
-} from '../../../node/src/reconcile/testing/permissions.ts';
-import { TestServer } from '../../../node/src/testing/index.ts';
+} from '../../../node/src/operations/reconcile/testing/permissions.ts';
+import { TestServer } from '../../../node/src/tools/testing/index.ts';
 
 /** Set BINNACLE_SIMULATION_RUNS=200 for more. */
 const RUNS = Number(process.env['BINNACLE_SIMULATION_RUNS'] ?? 10);

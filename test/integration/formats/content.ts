@@ -1,6 +1,6 @@
 // Writes the data of a fixture, and describes a member's data as lines that can be compared.
 import { createHash } from 'node:crypto';
-import { op, type Client, type KeyValue } from '../../../node/src/client/index.ts';
+import { op, type Client, type KeyValue } from '../../../node/src/foundation/client/index.ts';
 import { ROOT } from './fixture.ts';
 
 /** A restore notices leases that have expired since the backup, so these last 31 years. */

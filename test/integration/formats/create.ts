@@ -5,8 +5,8 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { Client } from '../../../node/src/client/index.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { startCluster } from '../../support/cluster.ts';
 import {
   removeScratchDirectories,

@@ -1,16 +1,16 @@
 // Clients of the three protocols. They obey flow control, and only count what they receive.
-import { settingsFrame } from '../../../node/src/rpc/h2/frames.ts';
-import { CLIENT_PREFACE, FrameType, SettingId } from '../../../node/src/rpc/h2/protocol.ts';
-import { HpackDecoder } from '../../../node/src/rpc/hpack/decoder.ts';
+import { settingsFrame } from '../../../node/src/store/rpc/h2/frames.ts';
+import { CLIENT_PREFACE, FrameType, SettingId } from '../../../node/src/store/rpc/h2/protocol.ts';
+import { HpackDecoder } from '../../../node/src/store/rpc/hpack/decoder.ts';
 import {
   REQUEST,
   frame,
   grpcMessage,
   headersFrame,
   uint32,
-} from '../../../node/src/rpc/testing/raw-client.ts';
-import { METHOD_MESSAGES } from '../../../node/src/wire/gen/json-fields.ts';
-import { messageFromJson } from '../../../node/src/wire/json/from-json.ts';
+} from '../../../node/src/store/rpc/testing/raw-client.ts';
+import { METHOD_MESSAGES } from '../../../node/src/foundation/wire/gen/json-fields.ts';
+import { messageFromJson } from '../../../node/src/foundation/wire/json/from-json.ts';
 import type { Link } from './link.ts';
 
 export interface Call {

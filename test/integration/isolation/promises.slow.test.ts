@@ -1,7 +1,7 @@
 // The promises of docs/design/requests.md#backpressure, under random mixes of clients.
 import { describe, expect, test } from 'vitest';
-import { expectBalanced } from '../../../node/src/rpc/memory/testing/balanced.ts';
-import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
+import { expectBalanced } from '../../../node/src/store/rpc/memory/testing/balanced.ts';
+import { isFullRun } from '../../../node/src/foundation/platform/testing/variants.ts';
 import type { Call, Client, Protocol } from './clients.ts';
 import { BUDGET_BYTES, RATES, World, type Kind } from './world.ts';
 

@@ -1,13 +1,13 @@
 // The real transport and services on an in-memory store, with clients on simulated links.
 import type { Socket } from 'node:net';
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { kvService, watchService } from '../../../node/src/api/index.ts';
-import { FakeMember } from '../../../node/src/api/testing/fake-member.ts';
-import { SILENT_LOGGER } from '../../../node/src/base/index.ts';
-import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
+import { kvService, watchService } from '../../../node/src/store/api/index.ts';
+import { FakeMember } from '../../../node/src/store/api/testing/fake-member.ts';
+import { SILENT_LOGGER } from '../../../node/src/foundation/base/index.ts';
+import { randomFrom } from '../../../node/src/operations/reconcile/testing/random.ts';
 // The server loads it on first use, which would take an unknown number of ticks.
-import '../../../node/src/rpc/gateway/gateway.ts';
-import { RpcServer } from '../../../node/src/rpc/index.ts';
+import '../../../node/src/store/rpc/gateway/gateway.ts';
+import { RpcServer } from '../../../node/src/store/rpc/index.ts';
 import { PROTOCOLS, type Call, type Client, type Protocol } from './clients.ts';
 import { Link } from './link.ts';
 

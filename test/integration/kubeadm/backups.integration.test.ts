@@ -4,7 +4,7 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw } from '../backup/versitygw.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { startNodes, type TestNode } from './nodes.ts';
 
 const TIMEOUT_MS = 180_000;

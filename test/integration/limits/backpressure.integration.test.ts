@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { Client, op } from '../../../node/src/client/index.ts';
-import { grpcMessage } from '../../../node/src/rpc/testing/raw-client.ts';
-import * as rpc from '../../../node/src/wire/gen/rpc.ts';
-import { encode, type Codec } from '../../../node/src/wire/index.ts';
+import { Client, op } from '../../../node/src/foundation/client/index.ts';
+import { grpcMessage } from '../../../node/src/store/rpc/testing/raw-client.ts';
+import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
+import { encode, type Codec } from '../../../node/src/foundation/wire/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 
 const MB = 1_000_000;

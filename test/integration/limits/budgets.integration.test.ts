@@ -4,16 +4,16 @@ import { once } from 'node:events';
 import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { grpcMessage } from '../../../node/src/rpc/testing/raw-client.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
+import { grpcMessage } from '../../../node/src/store/rpc/testing/raw-client.ts';
 import {
   MaintenanceService,
   WatchCreateRequest,
   WatchRequest,
   WatchService,
-} from '../../../node/src/wire/gen/rpc.ts';
-import { encode } from '../../../node/src/wire/index.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
+import { encode } from '../../../node/src/foundation/wire/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import type { TestMember } from '../../support/member.ts';
 import { RawCall } from '../../support/raw-call.ts';

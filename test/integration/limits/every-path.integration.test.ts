@@ -3,9 +3,9 @@
 // exactly the keys that changed.
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { latin1FromBytes, utf8FromText as bytes } from '../../../node/src/base/index.ts';
-import { EventType, KeyValue } from '../../../node/src/wire/gen/kv.ts';
-import * as rpc from '../../../node/src/wire/gen/rpc.ts';
+import { latin1FromBytes, utf8FromText as bytes } from '../../../node/src/foundation/base/index.ts';
+import { EventType, KeyValue } from '../../../node/src/foundation/wire/gen/kv.ts';
+import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { randomRequests } from './random-requests.ts';
 import { TIMEOUT_MS, startSecuredMember, type SecuredMember } from './secured-member.ts';
 

@@ -1,7 +1,7 @@
 // The metrics port is open to callers who may not read keys.
 import { expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { startCluster } from '../../support/cluster.ts';
 
 async function start(...flags: string[]) {

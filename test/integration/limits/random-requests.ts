@@ -1,10 +1,10 @@
 // Random requests to every service that reads or writes keys, over every transport.
 import * as fc from 'fast-check';
-import { utf8FromText as bytes } from '../../../node/src/base/index.ts';
-import type { Method } from '../../../node/src/wire/index.ts';
-import * as rpc from '../../../node/src/wire/gen/rpc.ts';
-import { ElectionService } from '../../../node/src/wire/gen/v3election.ts';
-import { LockService } from '../../../node/src/wire/gen/v3lock.ts';
+import { utf8FromText as bytes } from '../../../node/src/foundation/base/index.ts';
+import type { Method } from '../../../node/src/foundation/wire/index.ts';
+import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
+import { ElectionService } from '../../../node/src/foundation/wire/gen/v3election.ts';
+import { LockService } from '../../../node/src/foundation/wire/gen/v3lock.ts';
 import { TRANSPORTS } from '../../support/transports.ts';
 
 const USERS = ['writer', 'reader', 'anonymous'] as const;

@@ -2,9 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { utf8FromText as bytes } from '../../../node/src/base/index.ts';
-import { PermissionType } from '../../../node/src/wire/gen/auth.ts';
-import { AuthService, KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { utf8FromText as bytes } from '../../../node/src/foundation/base/index.ts';
+import { PermissionType } from '../../../node/src/foundation/wire/gen/auth.ts';
+import { AuthService, KVService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { Transports } from '../../support/transports.ts';
 

@@ -1,8 +1,8 @@
 // A program without credentials is already retrying a write when a local cluster starts.
 import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { Client, optionsFromDirectory } from '../../../node/src/client/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { Client, optionsFromDirectory } from '../../../node/src/foundation/client/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { createProject, type Project } from './project.ts';
 
 const clients = { shop: { permissions: [{ prefix: '/shop/', access: 'readwrite' }] } };

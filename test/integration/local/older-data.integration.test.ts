@@ -1,7 +1,7 @@
 // Older copies are put back, in the cases that the model of the operator histories cannot describe.
 import { cpSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
+import { isFullRun } from '../../../node/src/foundation/platform/testing/variants.ts';
 import { AccessHistory } from '../../support/forward-only.ts';
 import { startProject, type Project } from './project.ts';
 

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { expect, test } from 'vitest';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { oracle, serverBinary } from '../../support/paths.ts';
 import { run } from '../../support/process.ts';
 import { startProject, type Project } from './project.ts';

@@ -2,8 +2,8 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { freePortRange } from '../../../node/src/platform/testing/ports.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { freePortRange } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { scratchDirectory, serverBinary } from '../../support/paths.ts';
 import { run } from '../../support/process.ts';
 

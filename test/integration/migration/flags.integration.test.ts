@@ -3,14 +3,14 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { collectFlags } from '../../../node/src/server-flags/collect-flags.ts';
-import { FLAG_SPECS } from '../../../node/src/server-flags/flag-specs.ts';
-import { FORMER_FLAGS } from '../../../node/src/server-flags/former-flags.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { collectFlags } from '../../../node/src/store/server-flags/collect-flags.ts';
+import { FLAG_SPECS } from '../../../node/src/store/server-flags/flag-specs.ts';
+import { FORMER_FLAGS } from '../../../node/src/store/server-flags/former-flags.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { COMBINATIONS, spellingsOf } from './flag-spellings.ts';
 import { ETCD, NOT_BUILT } from './mixed-cluster.ts';
 import { logOfStart } from './start-etcd.ts';
-import { buildConfig } from '../../../node/src/server-flags/build-config.ts';
+import { buildConfig } from '../../../node/src/store/server-flags/build-config.ts';
 
 const KINDS = new Map([...FLAG_SPECS, ...FORMER_FLAGS].map(({ name, kind }) => [name, kind]));
 

@@ -2,12 +2,12 @@
 import { symlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { oracle } from '../../support/oracle.ts';
 import { runBinnacle, type Outcome } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 export const ETCD = {
   '3.5': oracle('etcd-3.5'),

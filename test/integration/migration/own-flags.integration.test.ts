@@ -1,8 +1,8 @@
 // A new flag that is missing from OWN_FLAGS would be dropped with --config-file.
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { FLAG_SPECS } from '../../../node/src/server-flags/flag-specs.ts';
-import { OWN_FLAGS } from '../../../node/src/server-flags/own-flags.ts';
+import { FLAG_SPECS } from '../../../node/src/store/server-flags/flag-specs.ts';
+import { OWN_FLAGS } from '../../../node/src/store/server-flags/own-flags.ts';
 import { ETCD, NOT_BUILT } from './mixed-cluster.ts';
 
 test("Binnacle's own flags are exactly those that etcd rejects", ({ skip }) => {

@@ -1,12 +1,12 @@
 // Replacing etcd with Binnacle and back, while the cluster version is kept.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Client } from '../../../node/src/client/index.ts';
+import type { Client } from '../../../node/src/foundation/client/index.ts';
 import { ArchiverProcess } from '../backup/archiver-process.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { Writer } from '../../support/writer.ts';
 import { ETCD, MixedCluster, NOT_BUILT, logOf } from './mixed-cluster.ts';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
+import { variants } from '../../../node/src/foundation/platform/testing/variants.ts';
 
 const ROOT = { user: 'root', password: 'secret' };
 const AS_ROOT = '--user=root:secret';

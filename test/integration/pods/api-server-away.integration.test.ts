@@ -1,8 +1,8 @@
 // Members that start and stop while the API server is unreachable: only recorded data is served.
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const AWAY = { status: 500, reason: 'InternalError' };
 const SERVES = 'ready to serve client requests';

@@ -3,12 +3,12 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { manifestObject, manifestText } from '../../../node/src/backup/manifest.ts';
-import { manifestAt } from '../../../node/src/backup/testing/manifests.ts';
-import { Client } from '../../../node/src/client/index.ts';
-import { CHECKS_BACKUPS } from '../../../node/src/kubernetes/index.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
+import { manifestObject, manifestText } from '../../../node/src/operations/backup/manifest.ts';
+import { manifestAt } from '../../../node/src/operations/backup/testing/manifests.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { CHECKS_BACKUPS } from '../../../node/src/operations/kubernetes/index.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import { kitJson, testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { BINARY } from '../../support/binary.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
 

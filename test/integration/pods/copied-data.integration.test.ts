@@ -1,9 +1,9 @@
 // Volumes and the cluster state ConfigMap are copied to another namespace while the original runs.
 import { cpSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const WAIT_MS = 150_000;
 

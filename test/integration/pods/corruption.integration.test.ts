@@ -1,10 +1,10 @@
 // A pod checks its data by default, and rebuilds a corrupt database without a container restart.
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { databaseHas, keptDatabases, replaceText } from '../../support/damage.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const set = new TestStatefulSet('127.0.93');
 const client = new Client({ endpoints: set.members(3).map((pod) => pod.clientUrl) });

@@ -3,11 +3,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import { kitJson, testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 
 const TIMEOUT_MS = 100_000;
 /** The settings that the chart mounts into its Jobs. */

@@ -2,9 +2,9 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { kitJson, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import { kitJson, testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { AccessHistory } from '../../support/forward-only.ts';
 import { TestStatefulSet, type TestPod } from '../../support/pods.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';

@@ -2,9 +2,9 @@
 // lost.
 import { readdirSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { Writer } from '../../support/writer.ts';
 
 const LONGEST_PAUSE_MS = 5_000;

@@ -1,9 +1,9 @@
 // A database that is full of history: the members reclaim space one at a time, and writes resume
 // automatically.
 import { afterEach, expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { TestStatefulSet } from '../../support/pods.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 const QUOTA_BYTES = 16 * 1024 * 1024;
 const RETENTION = ['--auto-compaction-mode=revision', '--auto-compaction-retention=1'];

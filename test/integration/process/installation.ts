@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { BINARY } from '../../support/binary.ts';
 import { oracle } from '../../support/oracle.ts';
 

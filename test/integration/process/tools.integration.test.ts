@@ -1,7 +1,7 @@
 // Shell scripts print the same and exit with the same status whether etcdctl is etcd's or Binnacle.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { freePort } from '../../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { freePort } from '../../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { startForwardProxy } from '../backup/forward-proxy.ts';
 import { canCompare, Installation, sendHarmlessSignals, type Member } from './installation.ts';
 

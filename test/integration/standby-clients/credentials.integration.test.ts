@@ -1,7 +1,7 @@
 // Declared clients and CA rotations of two local clusters, through moves in both directions.
 import { copyFileSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { Client, type ClientOptions } from '../../../node/src/client/index.ts';
+import { Client, type ClientOptions } from '../../../node/src/foundation/client/index.ts';
 import { createSites, move, startSites, type Site } from '../../support/sites.ts';
 
 const TIMEOUT_MS = 400_000;

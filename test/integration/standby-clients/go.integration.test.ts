@@ -1,7 +1,7 @@
 // etcd's Go client, with the endpoints of both sites: test/bench/load/move.go.
 import { spawnSync } from 'node:child_process';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { buildLoad, loadBinary } from '../../support/load.ts';
 import { Background } from '../../support/process.ts';
 import { createSites, move, startSites } from '../../support/sites.ts';

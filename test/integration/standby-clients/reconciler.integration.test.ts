@@ -2,23 +2,23 @@
 // Kubernetes is simulated.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import {
   CONFIG_MAPS,
   RBAC_ROLES,
   SECRETS,
   clientRoleName,
   type KitClient,
-} from '../../../node/src/kubernetes/index.ts';
-import { parseClientState } from '../../../node/src/server-flags/client-state.ts';
-import { placeholderRecord, recordData } from '../../../node/src/kubernetes/cluster-record.ts';
-import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
-import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
-import { ClientTask } from '../../../node/src/reconcile/clients/task.ts';
-import { textsOf } from '../../../node/src/rotation/entries.ts';
-import { START_MS, testClient, testKit } from '../../../node/src/cluster-config/testing/kit.ts';
-import { runTask } from '../../../node/src/reconcile/testing/run-task.ts';
-import { SimulatedCluster } from '../../../node/src/reconcile/testing/simulated-cluster.ts';
+} from '../../../node/src/operations/kubernetes/index.ts';
+import { parseClientState } from '../../../node/src/store/server-flags/client-state.ts';
+import { placeholderRecord, recordData } from '../../../node/src/operations/kubernetes/cluster-record.ts';
+import { CertificateTask } from '../../../node/src/operations/reconcile/certificate-task.ts';
+import { ClientJob } from '../../../node/src/operations/reconcile/clients/job.ts';
+import { ClientTask } from '../../../node/src/operations/reconcile/clients/task.ts';
+import { textsOf } from '../../../node/src/operations/rotation/entries.ts';
+import { START_MS, testClient, testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
+import { runTask } from '../../../node/src/operations/reconcile/testing/run-task.ts';
+import { SimulatedCluster } from '../../../node/src/operations/reconcile/testing/simulated-cluster.ts';
 import { createSites, move, type Site } from '../../support/sites.ts';
 
 const OPTIONS = { gateTimeoutMs: 120_000, clientGraceMs: 0 };

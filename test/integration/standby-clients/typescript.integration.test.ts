@@ -7,8 +7,8 @@ import {
   Mutex,
   WatchCompactedError,
   type Watch,
-} from '../../../node/src/client/index.ts';
-import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+} from '../../../node/src/foundation/client/index.ts';
+import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { createSites, move, startSites, untilServing } from '../../support/sites.ts';
 
 const TIMEOUT_MS = 240_000;

@@ -1,7 +1,7 @@
 // Servers that do not know the step-down would serve clients again, for example after a rollback.
 import { expect, test } from 'vitest';
-import { freePortRange } from '../../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { freePortRange } from '../../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { OTHER_SERVERS } from '../../support/other-servers.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { run } from '../../support/process.ts';

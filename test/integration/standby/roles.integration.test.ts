@@ -2,9 +2,9 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { readMetric } from '../../../node/src/client/member-pages.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { readMetric } from '../../../node/src/foundation/client/member-pages.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { createSites, startSites, untilServing, type Site } from '../../support/sites.ts';
 
 const TIMEOUT_MS = 300_000;

@@ -1,7 +1,7 @@
 // A pair that the last release has set up. Its timelines and announcements name no installation.
 import { expect, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { lastRelease } from '../../support/other-servers.ts';
 import { serverBinary } from '../../support/paths.ts';
 import { createSites, startSites, untilServing, type Site } from '../../support/sites.ts';

@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, createServer as createTlsServer } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { Background } from '../../support/process.ts';
 import { BINARY } from '../../support/binary.ts';
 import { oracle } from '../../support/oracle.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { memberFlags } from '../../../node/src/platform/testing/member-flags.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
+import { memberFlags } from '../../../node/src/foundation/platform/testing/member-flags.ts';
 import { ALLOWED_HOSTS, certificateTable, type Row, type Table } from './certificate-table.ts';
 
 const etcd = oracle('etcd');

@@ -5,7 +5,7 @@ import {
   issue,
   type Issued,
   type Wanted,
-} from '../../../node/src/platform/testing/certificate-issuer.ts';
+} from '../../../node/src/foundation/platform/testing/certificate-issuer.ts';
 
 const { ca, notCa, keyUsage, extendedUsage, names, raw } = extension;
 

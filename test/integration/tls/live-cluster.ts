@@ -4,11 +4,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Authority } from '../../../node/src/platform/testing/certificates.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { Authority } from '../../../node/src/foundation/platform/testing/certificates.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { TestMember } from '../../support/member.ts';
 import { oracle } from '../../support/paths.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { MountedDirectory, type MountedContent, type Policy } from './mounted-directory.ts';
 
 export const ETCDCTL = oracle('etcdctl');

@@ -3,9 +3,9 @@
 import { existsSync } from 'node:fs';
 import { request } from 'node:http';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Authority } from '../../../node/src/platform/testing/certificates.ts';
+import { Authority } from '../../../node/src/foundation/platform/testing/certificates.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import {
   ETCDCTL,
   LiveCluster,
@@ -15,7 +15,7 @@ import {
   type UserFiles,
 } from './live-cluster.ts';
 import type { MountedContent, Policy } from './mounted-directory.ts';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { Writer } from '../../support/writer.ts';
 
 const PLAIN: Policy = { accept: 'plain', advertise: 'http' };

@@ -6,7 +6,7 @@
 //   ..data -> ..3
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { PemPair } from '../../../node/src/platform/testing/certificates.ts';
+import type { PemPair } from '../../../node/src/foundation/platform/testing/certificates.ts';
 
 export interface Policy {
   readonly accept: 'plain' | 'both' | 'server' | 'mutual';

@@ -2,7 +2,7 @@
 // without flags.
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Authority } from '../../../node/src/platform/testing/certificates.ts';
+import { Authority } from '../../../node/src/foundation/platform/testing/certificates.ts';
 import { runBinnacle, type Outcome } from '../../support/run-binnacle.ts';
 import { LiveCluster, PEER_NAME } from './live-cluster.ts';
 

@@ -4,26 +4,26 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { LookupFunction } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { SILENT_LOGGER, messageOf } from '../../../node/src/base/index.ts';
-import { podAccess } from '../../../node/src/cli/ctl/pod-access.ts';
-import { readMetrics } from '../../../node/src/client/member-pages.ts';
-import { kitCluster } from '../../../node/src/cluster-access/kit-cluster.ts';
-import type { KitFile } from '../../../node/src/cluster-config/index.ts';
-import { TestMember } from '../../../node/src/peer/testing/harness.ts';
-import { peerGet } from '../../../node/src/peer/testing/requests.ts';
-import { realClock } from '../../../node/src/platform/index.ts';
-import type { Credentials } from '../../../node/src/platform/x509/trial.ts';
-import { podsOf } from '../../../node/src/pod/pods.ts';
-import { endpointOf } from '../../../node/src/reconcile/clients/secret-contents.ts';
-import { ROLES, type Role } from '../../../node/src/rotation/names.ts';
-import { RpcServer } from '../../../node/src/rpc/index.ts';
-import { buildConfig, type ServerConfig } from '../../../node/src/server-flags/index.ts';
+import { SILENT_LOGGER, messageOf } from '../../../node/src/foundation/base/index.ts';
+import { podAccess } from '../../../node/src/tools/cli/ctl/pod-access.ts';
+import { readMetrics } from '../../../node/src/foundation/client/member-pages.ts';
+import { kitCluster } from '../../../node/src/operations/cluster-access/kit-cluster.ts';
+import type { KitFile } from '../../../node/src/operations/cluster-config/index.ts';
+import { TestMember } from '../../../node/src/store/peer/testing/harness.ts';
+import { peerGet } from '../../../node/src/store/peer/testing/requests.ts';
+import { realClock } from '../../../node/src/foundation/platform/index.ts';
+import type { Credentials } from '../../../node/src/foundation/platform/x509/trial.ts';
+import { podsOf } from '../../../node/src/operations/pod/pods.ts';
+import { endpointOf } from '../../../node/src/operations/reconcile/clients/secret-contents.ts';
+import { ROLES, type Role } from '../../../node/src/operations/rotation/names.ts';
+import { RpcServer } from '../../../node/src/store/rpc/index.ts';
+import { buildConfig, type ServerConfig } from '../../../node/src/store/server-flags/index.ts';
 import {
   clientSecurity,
   openCertificates,
   peerTlsOf,
   type Certificates,
-} from '../../../node/src/tls/index.ts';
+} from '../../../node/src/store/tls/index.ts';
 
 const TIMEOUT_MS = 20_000;
 const POLICY = { accept: 'mutual', advertise: 'https' } as const;

@@ -6,26 +6,26 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
-import type { KitFile } from '../../../node/src/cluster-config/index.ts';
+import type { KitFile } from '../../../node/src/operations/cluster-config/index.ts';
 import {
   neededPeerNames,
   neededServerNames,
   podHost,
   podHosts,
-} from '../../../node/src/kubernetes/index.ts';
+} from '../../../node/src/operations/kubernetes/index.ts';
 import {
   extension,
   issue,
   type Wanted,
-} from '../../../node/src/platform/testing/certificate-issuer.ts';
-import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
-import type { Credentials } from '../../../node/src/platform/x509/trial.ts';
-import { reviewCertificates } from '../../../node/src/rotation/issuers/review.ts';
-import { ROLES, byRole, type Role } from '../../../node/src/rotation/names.ts';
-import { observe } from '../../../node/src/rotation/secrets/observe.ts';
-import { ISSUER_SETTINGS, putLeaf } from '../../../node/src/rotation/testing/issuers.ts';
-import { testKit } from '../../../node/src/cluster-config/testing/kit.ts';
-import { Planner } from '../../../node/src/rotation/testing/planner.ts';
+} from '../../../node/src/foundation/platform/testing/certificate-issuer.ts';
+import { isFullRun } from '../../../node/src/foundation/platform/testing/variants.ts';
+import type { Credentials } from '../../../node/src/foundation/platform/x509/trial.ts';
+import { reviewCertificates } from '../../../node/src/operations/rotation/issuers/review.ts';
+import { ROLES, byRole, type Role } from '../../../node/src/operations/rotation/names.ts';
+import { observe } from '../../../node/src/operations/rotation/secrets/observe.ts';
+import { ISSUER_SETTINGS, putLeaf } from '../../../node/src/operations/rotation/testing/issuers.ts';
+import { testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
+import { Planner } from '../../../node/src/operations/rotation/testing/planner.ts';
 import { commandsOf } from '../../support/manual.ts';
 import { repositoryDirectory } from '../../support/paths.ts';
 import { failedConnections } from './provided-handshakes.ts';

@@ -3,21 +3,21 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, type DetailedPeerCertificate } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { utf8FromText } from '../../../node/src/base/index.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
 import {
   KVService,
   WatchCreateRequest,
   WatchRequest,
   WatchService,
   type WatchResponse,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller, errorOf, type CallerTls } from '../../support/caller.ts';
 import {
   makeCertificates,
   type CertificateFiles,
-} from '../../../node/src/platform/testing/certificates.ts';
+} from '../../../node/src/foundation/platform/testing/certificates.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
-import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 
 /** The client library's possible messages for a connection that is closed before any response. */
 const REFUSED = /certificate|closed|ECONNRESET|No connection established|socket/;

@@ -1,8 +1,8 @@
 // CA rotation under write load: trust both CAs, reissue the certificates, then drop the old CA.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Authority, type PemPair } from '../../../node/src/platform/testing/certificates.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { Authority, type PemPair } from '../../../node/src/foundation/platform/testing/certificates.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import {
   LiveCluster,
   PEER_NAME,
@@ -11,7 +11,7 @@ import {
   type TlsReport,
   type UserFiles,
 } from './live-cluster.ts';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { Writer } from '../../support/writer.ts';
 
 const MUTUAL = { accept: 'mutual', advertise: 'https' } as const;

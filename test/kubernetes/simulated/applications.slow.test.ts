@@ -1,13 +1,13 @@
 // What each kind of application needs from a rotation, and from a company's PKI.
 import { describe, expect, test } from 'vitest';
-import type { KitTls } from '../../../node/src/cluster-config/index.ts';
-import { CONFIG_MAPS, SECRETS } from '../../../node/src/kubernetes/index.ts';
-import { hasValidChain } from '../../../node/src/platform/x509/chain.ts';
+import type { KitTls } from '../../../node/src/operations/cluster-config/index.ts';
+import { CONFIG_MAPS, SECRETS } from '../../../node/src/operations/kubernetes/index.ts';
+import { hasValidChain } from '../../../node/src/foundation/platform/x509/chain.ts';
 import { Applications, KINDS } from './applications.ts';
-import { ISSUER_SETTINGS } from '../../../node/src/rotation/testing/issuers.ts';
-import { testKit } from '../../../node/src/cluster-config/testing/kit.ts';
-import { DAY_MS } from '../../../node/src/rotation/testing/planner.ts';
-import { handshake } from '../../../node/src/rotation/testing/trust.ts';
+import { ISSUER_SETTINGS } from '../../../node/src/operations/rotation/testing/issuers.ts';
+import { testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
+import { DAY_MS } from '../../../node/src/operations/rotation/testing/planner.ts';
+import { handshake } from '../../../node/src/operations/rotation/testing/trust.ts';
 
 const HOUR_MS = 3_600_000;
 const NAMED = ['client "root" at nothing still uses a certificate of the old CA'];

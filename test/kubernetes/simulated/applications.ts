@@ -1,19 +1,19 @@
 // One member with its real tracking of connections, and an application of each kind.
 import { X509Certificate } from 'node:crypto';
 import { EventEmitter } from 'node:events';
-import type { Clock, Logger } from '../../../node/src/base/index.ts';
-import type { KitFile } from '../../../node/src/cluster-config/index.ts';
-import { CONFIG_MAPS, PODS, STATEFUL_SETS } from '../../../node/src/kubernetes/index.ts';
-import { fingerprintOf } from '../../../node/src/pki/index.ts';
-import { hasValidChain } from '../../../node/src/platform/x509/chain.ts';
-import { TlsConnections } from '../../../node/src/tls/connections.ts';
-import { OutdatedClients } from '../../../node/src/tls/outdated-clients.ts';
-import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
-import { readableCertificates } from '../../../node/src/rotation/certificates.ts';
-import { parsePolicy } from '../../../node/src/rotation/policy.ts';
-import type { Outcome } from '../../../node/src/reconcile/task.ts';
-import { OutsideCa } from '../../../node/src/rotation/testing/issuers.ts';
-import { GRACE_MS, Planner } from '../../../node/src/rotation/testing/planner.ts';
+import type { Clock, Logger } from '../../../node/src/foundation/base/index.ts';
+import type { KitFile } from '../../../node/src/operations/cluster-config/index.ts';
+import { CONFIG_MAPS, PODS, STATEFUL_SETS } from '../../../node/src/operations/kubernetes/index.ts';
+import { fingerprintOf } from '../../../node/src/foundation/pki/index.ts';
+import { hasValidChain } from '../../../node/src/foundation/platform/x509/chain.ts';
+import { TlsConnections } from '../../../node/src/store/tls/connections.ts';
+import { OutdatedClients } from '../../../node/src/store/tls/outdated-clients.ts';
+import { CertificateTask } from '../../../node/src/operations/reconcile/certificate-task.ts';
+import { readableCertificates } from '../../../node/src/operations/rotation/certificates.ts';
+import { parsePolicy } from '../../../node/src/operations/rotation/policy.ts';
+import type { Outcome } from '../../../node/src/operations/reconcile/task.ts';
+import { OutsideCa } from '../../../node/src/operations/rotation/testing/issuers.ts';
+import { GRACE_MS, Planner } from '../../../node/src/operations/rotation/testing/planner.ts';
 
 /** What it reads again for each connection. It is also the application's address. */
 export const KINDS = ['everything', 'certificate', 'nothing'] as const;

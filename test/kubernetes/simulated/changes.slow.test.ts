@@ -15,24 +15,24 @@ import {
   schedulingFailure,
   storageGenerationOf,
   strategyOf,
-} from '../../../node/src/kubernetes/index.ts';
-import { RolloutTask } from '../../../node/src/reconcile/rollout/task.ts';
-import { progressing, type Task } from '../../../node/src/reconcile/task.ts';
-import { START_MS } from '../../../node/src/cluster-config/testing/kit.ts';
-import { Crash } from '../../../node/src/kubernetes/testing/memory-api.ts';
-import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
-import { isAllowed } from '../../../node/src/reconcile/testing/rbac.ts';
-import { retryConflict } from '../../../node/src/reconcile/testing/run-task.ts';
+} from '../../../node/src/operations/kubernetes/index.ts';
+import { RolloutTask } from '../../../node/src/operations/reconcile/rollout/task.ts';
+import { progressing, type Task } from '../../../node/src/operations/reconcile/task.ts';
+import { START_MS } from '../../../node/src/operations/cluster-config/testing/kit.ts';
+import { Crash } from '../../../node/src/operations/kubernetes/testing/memory-api.ts';
+import { randomFrom } from '../../../node/src/operations/reconcile/testing/random.ts';
+import { isAllowed } from '../../../node/src/operations/reconcile/testing/rbac.ts';
+import { retryConflict } from '../../../node/src/operations/reconcile/testing/run-task.ts';
 import {
   MISSING_CLASS,
   type Settings,
-} from '../../../node/src/reconcile/testing/simulated-stateful-set.ts';
+} from '../../../node/src/operations/reconcile/testing/simulated-stateful-set.ts';
 import {
   BROKEN_IMAGE,
   SimulatedVolumes,
-} from '../../../node/src/reconcile/testing/simulated-volumes.ts';
-import { DISCARD_OLD_DATA } from '../../../node/src/reconcile/volumes/old-data.ts';
-import { VolumeTask } from '../../../node/src/reconcile/volumes/task.ts';
+} from '../../../node/src/operations/reconcile/testing/simulated-volumes.ts';
+import { DISCARD_OLD_DATA } from '../../../node/src/operations/reconcile/volumes/old-data.ts';
+import { VolumeTask } from '../../../node/src/operations/reconcile/volumes/task.ts';
 
 /** Set BINNACLE_SIMULATION_RUNS=1000 for more. */
 const RUNS = Number(process.env['BINNACLE_SIMULATION_RUNS'] ?? 20);

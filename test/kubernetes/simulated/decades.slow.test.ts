@@ -1,14 +1,14 @@
 // Years of renewals and rotations. The operator restarts an application only when the status asks
 // for it, and no application or peer may ever be unable to connect.
 import { expect, test } from 'vitest';
-import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
-import { endMs } from '../../../node/src/platform/x509/path.ts';
-import type { Outcome } from '../../../node/src/reconcile/task.ts';
+import { isFullRun } from '../../../node/src/foundation/platform/testing/variants.ts';
+import { endMs } from '../../../node/src/foundation/platform/x509/path.ts';
+import type { Outcome } from '../../../node/src/operations/reconcile/task.ts';
 import { Applications, KINDS } from './applications.ts';
-import { ISSUER_SETTINGS } from '../../../node/src/rotation/testing/issuers.ts';
-import { testKit } from '../../../node/src/cluster-config/testing/kit.ts';
-import { DAY_MS } from '../../../node/src/rotation/testing/planner.ts';
-import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
+import { ISSUER_SETTINGS } from '../../../node/src/operations/rotation/testing/issuers.ts';
+import { testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
+import { DAY_MS } from '../../../node/src/operations/rotation/testing/planner.ts';
+import { randomFrom } from '../../../node/src/operations/reconcile/testing/random.ts';
 
 const SEED = Number(process.env['BINNACLE_SIMULATION_SEED'] ?? 1);
 const YEARS = isFullRun ? 20 : 7;

@@ -1,10 +1,10 @@
 // What a rotation reports, and whom it waits for.
 import { expect, test } from 'vitest';
-import { SECRETS } from '../../../node/src/kubernetes/index.ts';
-import { awaitClients } from '../../../node/src/reconcile/old-clients.ts';
-import { ISSUER_SETTINGS } from '../../../node/src/rotation/testing/issuers.ts';
-import { testKit } from '../../../node/src/cluster-config/testing/kit.ts';
-import { GRACE_MS } from '../../../node/src/rotation/testing/planner.ts';
+import { SECRETS } from '../../../node/src/operations/kubernetes/index.ts';
+import { awaitClients } from '../../../node/src/operations/reconcile/old-clients.ts';
+import { ISSUER_SETTINGS } from '../../../node/src/operations/rotation/testing/issuers.ts';
+import { testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
+import { GRACE_MS } from '../../../node/src/operations/rotation/testing/planner.ts';
 import { Applications } from './applications.ts';
 
 const install = (tls = {}) => new Applications(testKit(tls, 1)).install();

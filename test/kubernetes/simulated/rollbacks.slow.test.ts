@@ -5,13 +5,13 @@
 // - Its gate stays closed, the status names the cause, and it is not tried again unasked.
 // - A good template is never reported as failed, whatever else fails.
 import { expect, test } from 'vitest';
-import { STATEFUL_SETS, isReady } from '../../../node/src/kubernetes/index.ts';
-import { FAILED } from '../../../node/src/reconcile/rollout/record.ts';
-import { isAllowed } from '../../../node/src/reconcile/testing/rbac.ts';
+import { STATEFUL_SETS, isReady } from '../../../node/src/operations/kubernetes/index.ts';
+import { FAILED } from '../../../node/src/operations/reconcile/rollout/record.ts';
+import { isAllowed } from '../../../node/src/operations/reconcile/testing/rbac.ts';
 import {
   FAILING_IMAGES,
   SLOW_IMAGES,
-} from '../../../node/src/reconcile/testing/simulated-templates.ts';
+} from '../../../node/src/operations/reconcile/testing/simulated-templates.ts';
 import { RUNS, Reconciler, World } from './rollout-world.ts';
 
 const FAILURES = Object.entries(FAILING_IMAGES);

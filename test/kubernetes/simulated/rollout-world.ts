@@ -7,12 +7,12 @@ import {
   STATEFUL_SETS,
   revisionOf,
   rolloutResultOf,
-} from '../../../node/src/kubernetes/index.ts';
-import { RolloutTask } from '../../../node/src/reconcile/rollout/task.ts';
-import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
-import { retryConflict } from '../../../node/src/reconcile/testing/run-task.ts';
-import { SimulatedTemplates } from '../../../node/src/reconcile/testing/simulated-templates.ts';
-import { BROKEN_IMAGE } from '../../../node/src/reconcile/testing/simulated-volumes.ts';
+} from '../../../node/src/operations/kubernetes/index.ts';
+import { RolloutTask } from '../../../node/src/operations/reconcile/rollout/task.ts';
+import { randomFrom } from '../../../node/src/operations/reconcile/testing/random.ts';
+import { retryConflict } from '../../../node/src/operations/reconcile/testing/run-task.ts';
+import { SimulatedTemplates } from '../../../node/src/operations/reconcile/testing/simulated-templates.ts';
+import { BROKEN_IMAGE } from '../../../node/src/operations/reconcile/testing/simulated-volumes.ts';
 
 /** Set BINNACLE_SIMULATION_RUNS=1000 for more. */
 export const RUNS = Number(process.env['BINNACLE_SIMULATION_RUNS'] ?? 60);

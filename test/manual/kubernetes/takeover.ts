@@ -1,7 +1,7 @@
 // Takes over a running etcd and returns to it, while a client writes. No request may fail.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
 import { until } from '../../e2e/commands.ts';
 import { Bystander } from '../../e2e/store/bystander.ts';
 import type { Store } from '../../e2e/store/store.ts';

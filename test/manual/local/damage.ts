@@ -1,7 +1,7 @@
 // A damaged database, and a member whose history differs from the cluster's.
 import assert from 'node:assert/strict';
 import { cpSync, renameSync, rmSync } from 'node:fs';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { replaceText } from '../../support/damage.ts';
 import { backupNameIn, type Scenario } from '../reader.ts';
 import { dataOf, put, startMembers, withClient } from './members.ts';

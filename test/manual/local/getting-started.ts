@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { copyFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePortRange } from '../../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { freePortRange } from '../../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { PASSWORD } from '../../support/manual.ts';
 import { repositoryDirectory } from '../../support/paths.ts';
 import type { Running } from '../../support/shell.ts';

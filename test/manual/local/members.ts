@@ -1,6 +1,6 @@
 // Members as processes on loopback, which the reader's shell reaches through the first one.
-import { Client } from '../../../node/src/client/index.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { Client } from '../../../node/src/foundation/client/index.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { startCluster, type ClusterOptions, type TestCluster } from '../../support/cluster.ts';
 import { WAIT_MS, type Reader } from '../reader.ts';
 

@@ -1,7 +1,7 @@
 // From etcd to Binnacle and back, with the members' settings in a configuration file.
 import assert from 'node:assert/strict';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { MixedCluster } from '../../integration/migration/mixed-cluster.ts';
 import type { TestMember } from '../../support/member.ts';
 import { WAIT_MS, type Scenario } from '../reader.ts';

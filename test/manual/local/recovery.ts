@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatId } from '../../../node/src/base/index.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { formatId } from '../../../node/src/foundation/base/index.ts';
+import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { BUCKET, CREDENTIALS, startVersitygw } from '../../integration/backup/versitygw.ts';
 import type { TestCluster } from '../../support/cluster.ts';
 import { EXAMPLE_TIME } from '../../support/manual.ts';

@@ -1,7 +1,7 @@
 // Two clusters in two directories: a planned move, and a forced promotion.
 import assert from 'node:assert/strict';
-import { freePortRange } from '../../../node/src/platform/testing/ports.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { freePortRange } from '../../../node/src/foundation/platform/testing/ports.ts';
+import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { WAIT_MS, type Scenario } from '../reader.ts';
 
 export const standby: Scenario = {

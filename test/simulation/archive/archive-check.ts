@@ -1,28 +1,28 @@
 // What the archive promises: it holds the committed log, a restore equals the cluster's state at
 // that index, and no write that was acknowledged before a timestamp is missing at that timestamp.
 import { isDeepStrictEqual } from 'node:util';
-import { timestampOf } from '../../../node/src/apply/index.ts';
-import { loadArchive } from '../../../node/src/backup/archive/catalog.ts';
-import { replacedObjects } from '../../../node/src/backup/archive/merge.ts';
-import type { Point } from '../../../node/src/backup/archive/names.ts';
-import { readEntries } from '../../../node/src/backup/archive/reader.ts';
-import { pointOf } from '../../../node/src/backup/archive/segment.ts';
-import type { BaseBackup, Timeline } from '../../../node/src/backup/archive/timeline.ts';
-import type { Destination } from '../../../node/src/backup/index.ts';
+import { timestampOf } from '../../../node/src/store/apply/index.ts';
+import { loadArchive } from '../../../node/src/operations/backup/archive/catalog.ts';
+import { replacedObjects } from '../../../node/src/operations/backup/archive/merge.ts';
+import type { Point } from '../../../node/src/operations/backup/archive/names.ts';
+import { readEntries } from '../../../node/src/operations/backup/archive/reader.ts';
+import { pointOf } from '../../../node/src/operations/backup/archive/segment.ts';
+import type { BaseBackup, Timeline } from '../../../node/src/operations/backup/archive/timeline.ts';
+import type { Destination } from '../../../node/src/operations/backup/index.ts';
 import {
   SILENT_LOGGER,
   equalBytes,
   latin1FromBytes,
   messageOf,
   type World,
-} from '../../../node/src/base/index.ts';
-import { MemoryDisk } from '../../../node/src/base/testing/memory-disk.ts';
-import { Replay, placeSnapshot } from '../../../node/src/member-data/index.ts';
-import type { Member } from '../../../node/src/server/index.ts';
-import { encode } from '../../../node/src/wire/index.ts';
-import type { ArchiveReportRequest } from '../../../node/src/wire/gen/archive.ts';
-import { KeyValue } from '../../../node/src/wire/gen/kv.ts';
-import type { Entry } from '../../../node/src/wire/gen/raft.ts';
+} from '../../../node/src/foundation/base/index.ts';
+import { MemoryDisk } from '../../../node/src/foundation/base/testing/memory-disk.ts';
+import { Replay, placeSnapshot } from '../../../node/src/store/member-data/index.ts';
+import type { Member } from '../../../node/src/store/server/index.ts';
+import { encode } from '../../../node/src/foundation/wire/index.ts';
+import type { ArchiveReportRequest } from '../../../node/src/foundation/wire/gen/archive.ts';
+import { KeyValue } from '../../../node/src/foundation/wire/gen/kv.ts';
+import type { Entry } from '../../../node/src/foundation/wire/gen/raft.ts';
 import type { Model } from '../checks/model/model.ts';
 import type { OperationRecord } from '../checks/observer.ts';
 

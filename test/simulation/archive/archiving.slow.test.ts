@@ -1,12 +1,12 @@
 // The archiver and real members in simulated time, one situation at a time.
 import { expect, test } from 'vitest';
-import { loadArchive } from '../../../node/src/backup/archive/catalog.ts';
-import { latestTimeline } from '../../../node/src/backup/archive/history.ts';
-import { acceptNewCluster } from '../../../node/src/backup/identify.ts';
-import { coverageOf, prune } from '../../../node/src/backup/index.ts';
-import { explicitly } from '../../../node/src/backup/testing/manifests.ts';
-import { present, utf8FromText } from '../../../node/src/base/index.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { loadArchive } from '../../../node/src/operations/backup/archive/catalog.ts';
+import { latestTimeline } from '../../../node/src/operations/backup/archive/history.ts';
+import { acceptNewCluster } from '../../../node/src/operations/backup/identify.ts';
+import { coverageOf, prune } from '../../../node/src/operations/backup/index.ts';
+import { explicitly } from '../../../node/src/operations/backup/testing/manifests.ts';
+import { present, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Checks } from '../checks/checks.ts';
 import { SimCluster } from '../cluster/sim-cluster.ts';
 import { scenarioOf } from '../faults/profiles.ts';

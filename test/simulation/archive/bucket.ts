@@ -1,8 +1,8 @@
 // A destination whose requests take time, get lost, arrive twice, arrive late, or leave half an
 // object behind.
-import { BackupError, type Destination } from '../../../node/src/backup/index.ts';
-import { pagedListing } from '../../../node/src/backup/destinations/paged-listing.ts';
-import { MemoryDestination } from '../../../node/src/backup/testing/memory-destination.ts';
+import { BackupError, type Destination } from '../../../node/src/operations/backup/index.ts';
+import { pagedListing } from '../../../node/src/operations/backup/destinations/paged-listing.ts';
+import { MemoryDestination } from '../../../node/src/operations/backup/testing/memory-destination.ts';
 import type { ProcessClock } from '../world/clock.ts';
 import type { SimRandom } from '../world/random.ts';
 import type { Scheduler } from '../world/scheduler.ts';

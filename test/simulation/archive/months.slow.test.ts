@@ -1,7 +1,7 @@
 // Random operator actions and destination faults over simulated months. MONTHS_SEEDS=1-50 runs more
 // of them.
 import { expect, test } from 'vitest';
-import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
+import { isFullRun } from '../../../node/src/foundation/platform/testing/variants.ts';
 import { CLOCK_STEPS, checkWindow } from './months/clocks.ts';
 import {
   checkListedPoints,

@@ -1,7 +1,7 @@
 // Combines all checkers into one observer.
-import type { MemberId } from '../../../node/src/base/index.ts';
-import type { Entry, Message } from '../../../node/src/wire/gen/raft.ts';
-import type { WatchRequest, WatchResponse } from '../../../node/src/wire/gen/rpc.ts';
+import type { MemberId } from '../../../node/src/foundation/base/index.ts';
+import type { Entry, Message } from '../../../node/src/foundation/wire/gen/raft.ts';
+import type { WatchRequest, WatchResponse } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { ResponseCheck } from './responses/responses.ts';
 import { CommitCheck } from './commit.ts';
 import type { CheckContext } from './context.ts';

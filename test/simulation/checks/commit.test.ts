@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { encode } from '../../../node/src/wire/codec.ts';
+import { encode } from '../../../node/src/foundation/wire/codec.ts';
 import {
   ConfChange,
   ConfChangeType,
@@ -7,7 +7,7 @@ import {
   EntryType,
   Message,
   MessageType,
-} from '../../../node/src/wire/gen/raft.ts';
+} from '../../../node/src/foundation/wire/gen/raft.ts';
 import { CommitCheck } from './commit.ts';
 import { Script } from './testing/script.ts';
 

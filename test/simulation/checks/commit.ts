@@ -1,7 +1,7 @@
 // Checks that committed entries are durable on a majority of voters. The leader's own copy counts
 // only once it is on disk (Raft paper, section 5.4; Raft thesis, section 10.2.1).
-import type { MemberId } from '../../../node/src/base/index.ts';
-import { decode } from '../../../node/src/wire/codec.ts';
+import type { MemberId } from '../../../node/src/foundation/base/index.ts';
+import { decode } from '../../../node/src/foundation/wire/codec.ts';
 import {
   ConfChange,
   ConfChangeType,
@@ -9,7 +9,7 @@ import {
   MessageType,
   type Entry,
   type Message,
-} from '../../../node/src/wire/gen/raft.ts';
+} from '../../../node/src/foundation/wire/gen/raft.ts';
 import type { CheckContext } from './context.ts';
 import type { Model } from './model/model.ts';
 import type { DurableState } from './observer.ts';

@@ -6,7 +6,7 @@ import {
   KVService,
   MaintenanceService,
   ResponseHeader,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { DurabilityCheck } from './durability.ts';
 import { LivenessCheck } from './liveness.ts';
 import type { FinalState } from './observer.ts';

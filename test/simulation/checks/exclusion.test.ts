@@ -7,14 +7,14 @@ import {
   LeaderRequest,
   LeaderResponse,
   ResignRequest,
-} from '../../../node/src/wire/gen/v3election.ts';
+} from '../../../node/src/foundation/wire/gen/v3election.ts';
 import {
   LockRequest,
   LockResponse,
   LockService,
   UnlockRequest,
-} from '../../../node/src/wire/gen/v3lock.ts';
-import type { KeyValue } from '../../../node/src/wire/gen/kv.ts';
+} from '../../../node/src/foundation/wire/gen/v3lock.ts';
+import type { KeyValue } from '../../../node/src/foundation/wire/gen/kv.ts';
 import { ExclusionCheck } from './exclusion.ts';
 import { bytes, grant, header, kv, revoke, Script, settle } from './testing/script.ts';
 

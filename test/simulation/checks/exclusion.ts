@@ -1,7 +1,7 @@
 // Checks locks and elections: each name has one holder at a time, from the response that grants it
 // until it is released, its lease ends or its key is deleted (etcd: client/v3/concurrency, mutex.go
 // and election.go).
-import { latin1FromBytes } from '../../../node/src/base/index.ts';
+import { latin1FromBytes } from '../../../node/src/foundation/base/index.ts';
 import {
   ElectionService,
   type CampaignRequest,
@@ -9,13 +9,13 @@ import {
   type LeaderRequest,
   type LeaderResponse,
   type ResignRequest,
-} from '../../../node/src/wire/gen/v3election.ts';
+} from '../../../node/src/foundation/wire/gen/v3election.ts';
 import {
   LockService,
   type LockRequest,
   type LockResponse,
   type UnlockRequest,
-} from '../../../node/src/wire/gen/v3lock.ts';
+} from '../../../node/src/foundation/wire/gen/v3lock.ts';
 import type { CheckContext } from './context.ts';
 import type { OperationRecord } from './observer.ts';
 import { show, textOfKeyValue } from './text.ts';

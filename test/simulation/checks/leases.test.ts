@@ -8,7 +8,7 @@ import {
   LeaseStatus,
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { LeaseCheck } from './leases.ts';
 import type { OperationRecord } from './observer.ts';
 import { bytes, grant, header, revoke, Script, settle } from './testing/script.ts';

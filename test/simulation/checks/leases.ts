@@ -1,7 +1,7 @@
 // Checks that a lease lives at least as long as its TTL in true time and, once faults have ended,
 // not much longer. Only the leader tracks expiry, on its monotonic clock, and a new leader restarts
 // the timers. That can extend leases but never shorten them (etcd: server/lease/lessor.go).
-import { latin1FromBytes } from '../../../node/src/base/index.ts';
+import { latin1FromBytes } from '../../../node/src/foundation/base/index.ts';
 import {
   LeaseService,
   type LeaseGrantRequest,
@@ -12,7 +12,7 @@ import {
   type LeaseRevokeRequest,
   type LeaseTimeToLiveRequest,
   type LeaseTimeToLiveResponse,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { CheckContext } from './context.ts';
 import type { LeaseLife } from './model/lease-table.ts';
 import type { LoggedRequest } from './model/model.ts';

@@ -1,7 +1,7 @@
 // Checks that the cluster recovers after the last fault: within a bound, every member accepts
 // writes and catches up.
-import { errorCodeFromText } from '../../../node/src/base/index.ts';
-import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { errorCodeFromText } from '../../../node/src/foundation/base/index.ts';
+import { KVService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { CheckContext } from './context.ts';
 import type { FinalState, OperationRecord } from './observer.ts';
 

@@ -1,7 +1,7 @@
 // Checks that every member applies the same entries in order, without gaps (Raft paper, section
 // 5.2: log matching and state machine safety). The first member to apply an index feeds the model.
-import { equalBytes, latin1FromBytes } from '../../../node/src/base/index.ts';
-import { EntryType, type Entry } from '../../../node/src/wire/gen/raft.ts';
+import { equalBytes, latin1FromBytes } from '../../../node/src/foundation/base/index.ts';
+import { EntryType, type Entry } from '../../../node/src/foundation/wire/gen/raft.ts';
 import type { CheckContext } from './context.ts';
 import type { LoggedRequest } from './model/model.ts';
 

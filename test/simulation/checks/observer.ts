@@ -1,9 +1,9 @@
 // The interface through which the cluster, clients and nemesis report events to the checkers. An
 // observer never throws and never modifies its arguments.
-import type { GrpcStatus, MemberId } from '../../../node/src/base/index.ts';
-import type { KeyValue } from '../../../node/src/wire/gen/kv.ts';
-import type { Entry, Message } from '../../../node/src/wire/gen/raft.ts';
-import type { WatchRequest, WatchResponse } from '../../../node/src/wire/gen/rpc.ts';
+import type { GrpcStatus, MemberId } from '../../../node/src/foundation/base/index.ts';
+import type { KeyValue } from '../../../node/src/foundation/wire/gen/kv.ts';
+import type { Entry, Message } from '../../../node/src/foundation/wire/gen/raft.ts';
+import type { WatchRequest, WatchResponse } from '../../../node/src/foundation/wire/gen/rpc.ts';
 
 /**
  * A violated guarantee. `check` names the checker, and `text` describes what was observed and

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Entry, Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
+import { Entry, Message, MessageType } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { LogCheck } from './log.ts';
 import type { DurableState } from './observer.ts';
 import { RaftCheck } from './raft.ts';

@@ -1,8 +1,8 @@
 // Checks Raft's externally visible guarantees: one leader per term, one vote per member and term
 // whatever happens to its disk, no acknowledgement before durability, and leader completeness (Raft
 // paper, section 5 and figure 3).
-import { formatId, type MemberId } from '../../../node/src/base/index.ts';
-import { MessageType, type Message } from '../../../node/src/wire/gen/raft.ts';
+import { formatId, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import { MessageType, type Message } from '../../../node/src/foundation/wire/gen/raft.ts';
 import type { CheckContext } from './context.ts';
 import type { DurableState } from './observer.ts';
 

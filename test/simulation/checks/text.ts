@@ -1,6 +1,6 @@
 // Formats messages as text, for comparing responses and for describing violations.
-import { latin1FromBytes } from '../../../node/src/base/index.ts';
-import type { KeyValue } from '../../../node/src/wire/gen/kv.ts';
+import { latin1FromBytes } from '../../../node/src/foundation/base/index.ts';
+import type { KeyValue } from '../../../node/src/foundation/wire/gen/kv.ts';
 import type {
   DeleteRangeResponse,
   PutResponse,
@@ -11,7 +11,7 @@ import type {
   RequestOp,
   TxnRequest,
   TxnResponse,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { isKeyOrder, sortComparison } from './model/range.ts';
 
 const SHOWN_BYTES = 60;

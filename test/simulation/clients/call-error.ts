@@ -1,5 +1,5 @@
 // How a call failed, and what a client can safely conclude from that.
-import { GrpcStatus, errorCodeFromText } from '../../../node/src/base/index.ts';
+import { GrpcStatus, errorCodeFromText } from '../../../node/src/foundation/base/index.ts';
 
 /** How a call ended, as reported by its connection. */
 export interface CallEnd {

@@ -5,9 +5,9 @@ import {
   StatusError,
   bytesFromLatin1,
   latin1FromBytes,
-} from '../../../node/src/base/index.ts';
-import { unary } from '../../../node/src/api/index.ts';
-import { KVService, MaintenanceService, WatchService } from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/base/index.ts';
+import { unary } from '../../../node/src/store/api/index.ts';
+import { KVService, MaintenanceService, WatchService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { CallError } from './call-error.ts';
 import { fakeCluster, type FakeCluster } from './testing/fake-cluster.ts';
 

@@ -1,7 +1,7 @@
 // A client on its own simulated machine, with one connection per member. Requests and responses are
 // encoded as protobuf and served by the member's real handlers.
-import { EMPTY_BYTES, GrpcStatus } from '../../../node/src/base/index.ts';
-import { decode, encode, type Method } from '../../../node/src/wire/index.ts';
+import { EMPTY_BYTES, GrpcStatus } from '../../../node/src/foundation/base/index.ts';
+import { decode, encode, type Method } from '../../../node/src/foundation/wire/index.ts';
 import { CallError } from './call-error.ts';
 import { Connection } from './connection.ts';
 import type { ClientNetwork, ClientScheduler, ServingCluster } from './ports.ts';

@@ -1,5 +1,5 @@
 // A client's connection to one member: dialing, calls, keepalive pings and failure modes.
-import { GrpcStatus, type Timer } from '../../../node/src/base/index.ts';
+import { GrpcStatus, type Timer } from '../../../node/src/foundation/base/index.ts';
 import type { CallEnd } from './call-error.ts';
 import { Pipe } from './pipe.ts';
 import type { ClientNetwork, ClientScheduler, ServingHost } from './ports.ts';

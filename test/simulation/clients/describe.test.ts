@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { createHash } from 'node:crypto';
-import { bytesFromLatin1 } from '../../../node/src/base/index.ts';
+import { bytesFromLatin1 } from '../../../node/src/foundation/base/index.ts';
 import {
   PutRequest,
   RequestOp,
@@ -8,7 +8,7 @@ import {
   SnapshotResponse,
   TxnRequest,
   TxnResponse,
-} from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { describe } from './describe.ts';
 import { contentOf } from './snapshot.ts';
 

@@ -1,5 +1,5 @@
 // Formats requests and responses for the trace.
-import { latin1FromBytes } from '../../../node/src/base/index.ts';
+import { latin1FromBytes } from '../../../node/src/foundation/base/index.ts';
 
 const MAX_BYTES_SHOWN = 24;
 const MAX_ITEMS_SHOWN = 8;

@@ -1,6 +1,6 @@
 // One direction of a TCP connection. Data is delivered once and in order, and is delayed while the
 // link is cut. The sender gives up after a long stall.
-import type { Timer } from '../../../node/src/base/index.ts';
+import type { Timer } from '../../../node/src/foundation/base/index.ts';
 import type { ClientNetwork, ClientScheduler } from './ports.ts';
 
 /**

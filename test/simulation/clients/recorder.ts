@@ -1,7 +1,7 @@
 // Records every client operation for the checkers and in the trace.
-import { GrpcStatus } from '../../../node/src/base/index.ts';
-import type { Method } from '../../../node/src/wire/index.ts';
-import type { WatchRequest, WatchResponse } from '../../../node/src/wire/gen/rpc.ts';
+import { GrpcStatus } from '../../../node/src/foundation/base/index.ts';
+import type { Method } from '../../../node/src/foundation/wire/index.ts';
+import type { WatchRequest, WatchResponse } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { ClientObserver, OperationRecord, WatchStreamRecord } from '../checks/observer.ts';
 import type { TraceKind } from '../world/trace.ts';
 import { CallError } from './call-error.ts';

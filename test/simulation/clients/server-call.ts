@@ -7,12 +7,12 @@ import {
   type CallContext,
   type ResponseStream,
   type Timer,
-} from '../../../node/src/base/index.ts';
-import type { Registration } from '../../../node/src/api/index.ts';
-import { decodeRequest } from '../../../node/src/rpc/grpc/request-message.ts';
-import { RequestQueue, type QueuedMessage } from '../../../node/src/rpc/grpc/request-queue.ts';
-import { asStatusError } from '../../../node/src/rpc/grpc/status.ts';
-import { encode, encodeEach } from '../../../node/src/wire/index.ts';
+} from '../../../node/src/foundation/base/index.ts';
+import type { Registration } from '../../../node/src/store/api/index.ts';
+import { decodeRequest } from '../../../node/src/store/rpc/grpc/request-message.ts';
+import { RequestQueue, type QueuedMessage } from '../../../node/src/store/rpc/grpc/request-queue.ts';
+import { asStatusError } from '../../../node/src/store/rpc/grpc/status.ts';
+import { encode, encodeEach } from '../../../node/src/foundation/wire/index.ts';
 import type { ServingProcess } from './ports.ts';
 
 /** The stream window is small so that slow readers are common. */

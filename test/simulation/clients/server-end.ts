@@ -1,6 +1,6 @@
 // The server end of a connection. It starts a call for each request, and stops when its process
 // exits.
-import { GrpcStatus } from '../../../node/src/base/index.ts';
+import { GrpcStatus } from '../../../node/src/foundation/base/index.ts';
 import type { Pipe } from './pipe.ts';
 import type { ServingHost, ServingProcess } from './ports.ts';
 import { ServerCall, type CallHead, type ServerConnection } from './server-call.ts';

@@ -1,7 +1,7 @@
 // A database as the Snapshot call sends it: chunks followed by their SHA-256.
 import { createHash } from 'node:crypto';
-import { concatBytes, equalBytes } from '../../../node/src/base/index.ts';
-import type { SnapshotResponse } from '../../../node/src/wire/gen/rpc.ts';
+import { concatBytes, equalBytes } from '../../../node/src/foundation/base/index.ts';
+import type { SnapshotResponse } from '../../../node/src/foundation/wire/gen/rpc.ts';
 
 const DIGEST_BYTES = 32;
 

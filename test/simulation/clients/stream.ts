@@ -1,6 +1,6 @@
 // A streaming call on the client. Unread messages count against the flow-control window.
-import { GrpcStatus } from '../../../node/src/base/index.ts';
-import { decode, encode, type Method } from '../../../node/src/wire/index.ts';
+import { GrpcStatus } from '../../../node/src/foundation/base/index.ts';
+import { decode, encode, type Method } from '../../../node/src/foundation/wire/index.ts';
 import { CallError, type CallEnd } from './call-error.ts';
 import type { CallEvents, ClientCall } from './connection.ts';
 

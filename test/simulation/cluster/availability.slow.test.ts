@@ -1,8 +1,8 @@
 // Failures are hidden from clients, and the mechanisms that hide them leave a healthy cluster
 // alone.
 import { expect, test } from 'vitest';
-import { utf8FromText } from '../../../node/src/base/index.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { OUTAGE_NAMES, outageScenario } from '../faults/outages.ts';
 import { runScenario } from '../run.ts';
 import { memberOn, Story } from '../testing/story.ts';

@@ -1,8 +1,8 @@
 // A follower receives a snapshot while the leader keeps writing, and far more than the leader keeps
 // in memory is appended before it arrives. One snapshot must be enough.
 import { expect, test } from 'vitest';
-import { pause, utf8FromText } from '../../../node/src/base/index.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { pause, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { quietCluster } from '../testing/quiet-cluster.ts';
 import { SimRandom } from '../world/random.ts';
 import { Scheduler } from '../world/scheduler.ts';

@@ -1,7 +1,7 @@
 // The periodic HashKV comparison, on members whose stores are changed behind Raft.
 import { expect, test } from 'vitest';
-import { utf8FromText } from '../../../node/src/base/index.ts';
-import { CompactionRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { CompactionRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { memberOn, Story } from '../testing/story.ts';
 
 /** Writes `first` on one follower, and `same` on the other members. */

@@ -1,9 +1,9 @@
 // A database without page checksums can have a damaged consistent index or term. The member must
 // then stop with a diagnosis, and the others must continue.
 import { expect, test } from 'vitest';
-import { utf8FromText } from '../../../node/src/base/index.ts';
-import type { EntryId } from '../../../node/src/raft/index.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import type { EntryId } from '../../../node/src/store/raft/index.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { memberOn, Story } from '../testing/story.ts';
 import type { Host } from './host.ts';
 

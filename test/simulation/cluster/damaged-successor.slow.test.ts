@@ -1,7 +1,7 @@
 // No automatic transfer prefers a member with a damaged database to a healthy one.
 import { expect, test } from 'vitest';
-import { present, SILENT_LOGGER } from '../../../node/src/base/index.ts';
-import { transferLeadership } from '../../../node/src/pod/shutdown.ts';
+import { present, SILENT_LOGGER } from '../../../node/src/foundation/base/index.ts';
+import { transferLeadership } from '../../../node/src/operations/pod/shutdown.ts';
 import { putRequest } from '../rules/script.ts';
 import { memberOn, Story } from '../testing/story.ts';
 import { DATABASE, type Host } from './host.ts';

@@ -1,5 +1,5 @@
 // Simulates DNS and listening sockets.
-import type { Endpoint as PeerEndpoint } from '../../../node/src/peer/index.ts';
+import type { Endpoint as PeerEndpoint } from '../../../node/src/store/peer/index.ts';
 import type { ProcessClock } from '../world/clock.ts';
 import type { SimTransport } from './peer-transport.ts';
 

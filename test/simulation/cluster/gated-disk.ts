@@ -1,6 +1,6 @@
 // Wraps a disk so that completions run inside the process: not while it is paused, and never after
 // it has exited.
-import type { Disk, DiskFile } from '../../../node/src/base/index.ts';
+import type { Disk, DiskFile } from '../../../node/src/foundation/base/index.ts';
 import type { ProcessClock } from '../world/clock.ts';
 
 type Delay = <T>(operation: Promise<T>) => Promise<T>;

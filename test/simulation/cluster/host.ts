@@ -1,7 +1,7 @@
 // A machine. Its disk and clock outlive its processes.
-import type { LogFields, Logger, MemberId } from '../../../node/src/base/index.ts';
-import { buildConfig } from '../../../node/src/server-flags/index.ts';
-import type { Member } from '../../../node/src/server/index.ts';
+import type { LogFields, Logger, MemberId } from '../../../node/src/foundation/base/index.ts';
+import { buildConfig } from '../../../node/src/store/server-flags/index.ts';
+import type { Member } from '../../../node/src/store/server/index.ts';
 import type { MemberObserver, StopReason } from '../checks/observer.ts';
 import { SimDisk } from '../disk/sim-disk.ts';
 import type { DiskRates, Scenario } from '../scenario.ts';

@@ -1,7 +1,7 @@
 // A leader's decisions about leases take the revocations into account that it has yet to apply.
 import { expect, test } from 'vitest';
-import { pause } from '../../../node/src/base/index.ts';
-import { LeaseGrantRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { pause } from '../../../node/src/foundation/base/index.ts';
+import { LeaseGrantRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { memberOn, Story } from '../testing/story.ts';
 import type { Host } from './host.ts';
 

@@ -1,6 +1,6 @@
 // Time in which the leader cannot process renewals does not count against a lease.
 import { expect, test } from 'vitest';
-import { LeaseGrantRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { LeaseGrantRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { memberOn, Story } from '../testing/story.ts';
 
 const RENEWED = 1n;

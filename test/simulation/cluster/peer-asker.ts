@@ -1,5 +1,5 @@
 // Peer HTTP requests over the simulated network.
-import { EtcdError, formatId } from '../../../node/src/base/index.ts';
+import { EtcdError, formatId } from '../../../node/src/foundation/base/index.ts';
 import {
   bufferedRequest,
   dispatch,
@@ -7,7 +7,7 @@ import {
   type PeerCall,
   type PeerRequester,
   type PeerResponse,
-} from '../../../node/src/peer/index.ts';
+} from '../../../node/src/store/peer/index.ts';
 import type { ProcessClock } from '../world/clock.ts';
 import type { Network } from '../world/network.ts';
 import { hostIn, type Directory, type Endpoint } from './directory.ts';

@@ -1,15 +1,15 @@
 // Replaces the peer module in the simulation. It encodes raft messages, sends them over the
 // simulated network, and reports unreachable peers as the real transport does.
-import { assert, concatBytes, type MemberId } from '../../../node/src/base/index.ts';
-import type { MemberTransport, Member } from '../../../node/src/server/index.ts';
+import { assert, concatBytes, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import type { MemberTransport, Member } from '../../../node/src/store/server/index.ts';
 import {
   isPacket,
   PacketType,
   type DirectTransport,
   type Lane,
-} from '../../../node/src/peer/index.ts';
-import { decode, encode } from '../../../node/src/wire/index.ts';
-import { Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
+} from '../../../node/src/store/peer/index.ts';
+import { decode, encode } from '../../../node/src/foundation/wire/index.ts';
+import { Message, MessageType } from '../../../node/src/foundation/wire/gen/raft.ts';
 import type { ProcessClock } from '../world/clock.ts';
 import type { Network } from '../world/network.ts';
 import type { Directory, Endpoint } from './directory.ts';

@@ -1,8 +1,8 @@
 // Tests the preference for leaders in simulated time.
 import { expect, test } from 'vitest';
-import { pause, utf8FromText } from '../../../node/src/base/index.ts';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
-import { LeaseGrantRequest, PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { pause, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { variants } from '../../../node/src/foundation/platform/testing/variants.ts';
+import { LeaseGrantRequest, PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { memberOn, Story } from '../testing/story.ts';
 import { SimRandom } from '../world/random.ts';
 import type { Host } from './host.ts';

@@ -1,9 +1,9 @@
 // Without a fault, a full link or a CPU limit only slows a cluster down.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { messageOf } from '../../../node/src/base/index.ts';
-import { PacketType } from '../../../node/src/peer/index.ts';
-import { MessageType } from '../../../node/src/wire/gen/raft.ts';
+import { messageOf } from '../../../node/src/foundation/base/index.ts';
+import { PacketType } from '../../../node/src/store/peer/index.ts';
+import { MessageType } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { put, started } from '../testing/direct-calls.ts';
 import { memberOn } from '../testing/story.ts';
 import type { Bandwidth } from '../world/uplink.ts';

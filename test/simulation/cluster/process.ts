@@ -5,19 +5,19 @@ import {
   type CallContext,
   type Logger,
   type World,
-} from '../../../node/src/base/index.ts';
+} from '../../../node/src/foundation/base/index.ts';
 import {
   HealthStatus,
   healthService,
   interceptMethod,
   type Registration,
-} from '../../../node/src/api/index.ts';
+} from '../../../node/src/store/api/index.ts';
 import {
   isPacket,
   type Endpoint as PeerEndpoint,
   type Router,
-} from '../../../node/src/peer/index.ts';
-import { Passwords } from '../../../node/src/platform/index.ts';
+} from '../../../node/src/store/peer/index.ts';
+import { Passwords } from '../../../node/src/foundation/platform/index.ts';
 import {
   BackgroundTasks,
   Failover,
@@ -32,13 +32,13 @@ import {
   publish,
   type Member,
   type OpenedMember,
-} from '../../../node/src/server/index.ts';
-import { dataPaths, type ServerConfig } from '../../../node/src/server-flags/index.ts';
+} from '../../../node/src/store/server/index.ts';
+import { dataPaths, type ServerConfig } from '../../../node/src/store/server-flags/index.ts';
 import {
   NotRebuiltError,
   markerPath,
   type DataCheckHooks,
-} from '../../../node/src/integrity/index.ts';
+} from '../../../node/src/store/integrity/index.ts';
 import type { DurableState, MemberObserver, StopReason } from '../checks/observer.ts';
 import type { SimDisk } from '../disk/sim-disk.ts';
 import type { Scenario } from '../scenario.ts';

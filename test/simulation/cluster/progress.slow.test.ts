@@ -1,11 +1,11 @@
 // Members judge by progress: faults that let heartbeats and reads through are still noticed.
 import { expect, test } from 'vitest';
-import { httpEndpoints } from '../../../node/src/api/index.ts';
-import { messageOf, SILENT_LOGGER } from '../../../node/src/base/index.ts';
-import { NOT_CONNECTED } from '../../../node/src/base/resend.ts';
-import { assertHealthyQuorumStays } from '../../../node/src/pod/shutdown.ts';
-import { HealthService, ServingStatus } from '../../../node/src/wire/gen/health.ts';
-import { Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
+import { httpEndpoints } from '../../../node/src/store/api/index.ts';
+import { messageOf, SILENT_LOGGER } from '../../../node/src/foundation/base/index.ts';
+import { NOT_CONNECTED } from '../../../node/src/foundation/base/resend.ts';
+import { assertHealthyQuorumStays } from '../../../node/src/operations/pod/shutdown.ts';
+import { HealthService, ServingStatus } from '../../../node/src/foundation/wire/gen/health.ts';
+import { Message, MessageType } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { call, get, put, started } from '../testing/direct-calls.ts';
 import { memberOn } from '../testing/story.ts';
 import type { Host } from './host.ts';

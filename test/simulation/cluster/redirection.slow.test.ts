@@ -1,11 +1,11 @@
 // A member that cannot serve sends away the clients that come back, and treats the others as etcd
 // does.
 import { expect, test } from 'vitest';
-import { messageOf, utf8FromText } from '../../../node/src/base/index.ts';
-import { NOT_CONNECTED } from '../../../node/src/base/resend.ts';
-import * as rpc from '../../../node/src/wire/gen/rpc.ts';
-import { ElectionService } from '../../../node/src/wire/gen/v3election.ts';
-import { LockService } from '../../../node/src/wire/gen/v3lock.ts';
+import { messageOf, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { NOT_CONNECTED } from '../../../node/src/foundation/base/resend.ts';
+import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
+import { ElectionService } from '../../../node/src/foundation/wire/gen/v3election.ts';
+import { LockService } from '../../../node/src/foundation/wire/gen/v3lock.ts';
 import { call, get, KEY, put, started, type Sender } from '../testing/direct-calls.ts';
 import { memberOn } from '../testing/story.ts';
 import type { Host } from './host.ts';

@@ -1,7 +1,7 @@
 // Members keep serving over any path that is left.
 import { expect, test, vi } from 'vitest';
-import { assertHealthyQuorumStays } from '../../../node/src/pod/shutdown.ts';
-import * as rpc from '../../../node/src/wire/gen/rpc.ts';
+import { assertHealthyQuorumStays } from '../../../node/src/operations/pod/shutdown.ts';
+import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { call, get, put, started } from '../testing/direct-calls.ts';
 import { memberOn, Story } from '../testing/story.ts';
 import type { Host } from './host.ts';

@@ -1,5 +1,5 @@
 // All machines of a run, and the cluster on them.
-import { present } from '../../../node/src/base/index.ts';
+import { present } from '../../../node/src/foundation/base/index.ts';
 import type { MemberObserver, StopReason } from '../checks/observer.ts';
 import type { DiskRates, Scenario } from '../scenario.ts';
 import type { Network } from '../world/network.ts';

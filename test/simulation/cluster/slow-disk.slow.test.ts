@@ -1,9 +1,9 @@
 // Tests the handling of slow and stalled disks in simulated time, with random cluster sizes, delays
 // and loads.
 import { expect, test } from 'vitest';
-import { variants } from '../../../node/src/platform/testing/variants.ts';
-import { pause, utf8FromText } from '../../../node/src/base/index.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { variants } from '../../../node/src/foundation/platform/testing/variants.ts';
+import { pause, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { quietCluster } from '../testing/quiet-cluster.ts';
 import { SimRandom } from '../world/random.ts';
 import { Scheduler } from '../world/scheduler.ts';

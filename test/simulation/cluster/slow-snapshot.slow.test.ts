@@ -2,9 +2,9 @@
 // election timeout for a large database. The leader needs that member's responses to stay leader,
 // and its log to commit.
 import { expect, test } from 'vitest';
-import { pause, present, utf8FromText } from '../../../node/src/base/index.ts';
-import type { Member } from '../../../node/src/server/index.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { pause, present, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import type { Member } from '../../../node/src/store/server/index.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { quietCluster } from '../testing/quiet-cluster.ts';
 import { Scheduler } from '../world/scheduler.ts';
 

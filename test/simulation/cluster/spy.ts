@@ -1,13 +1,13 @@
 // Reports what a member sends, persists and applies to the checkers.
 import { isDeepStrictEqual } from 'node:util';
-import { assert } from '../../../node/src/base/index.ts';
-import type { Member, OpenedMember } from '../../../node/src/server/index.ts';
+import { assert } from '../../../node/src/foundation/base/index.ts';
+import type { Member, OpenedMember } from '../../../node/src/store/server/index.ts';
 import {
   MessageType,
   type Entry,
   type HardState,
   type Message,
-} from '../../../node/src/wire/gen/raft.ts';
+} from '../../../node/src/foundation/wire/gen/raft.ts';
 import type { DurableState, MemberObserver } from '../checks/observer.ts';
 
 export interface Spied {

@@ -1,9 +1,9 @@
 // A member reports the real reason for which it does not serve.
 import { expect, test } from 'vitest';
-import { utf8FromText } from '../../../node/src/base/index.ts';
-import type { ReportedCode } from '../../../node/src/wire/member-states.ts';
-import { stateReport } from '../../../node/src/server/index.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import type { ReportedCode } from '../../../node/src/foundation/wire/member-states.ts';
+import { stateReport } from '../../../node/src/store/server/index.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { lose } from '../history/losses.ts';
 import { memberOn, Story } from '../testing/story.ts';
 import { SimRandom } from '../world/random.ts';

@@ -1,6 +1,6 @@
 // A member that is stopped ends its watches when it stops applying, so that they move elsewhere.
 import { expect, test } from 'vitest';
-import * as rpc from '../../../node/src/wire/gen/rpc.ts';
+import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { call, KEY, started } from '../testing/direct-calls.ts';
 import { memberOn } from '../testing/story.ts';
 

@@ -1,11 +1,11 @@
 // Silent corruption of files at rest, as caused by disks, controllers and file systems.
-import type { MemoryInode } from '../../../node/src/base/testing/memory-inode.ts';
-import { SECTOR_BYTES } from '../../../node/src/base/testing/memory-inode.ts';
-import type { MemoryTree } from '../../../node/src/base/testing/memory-tree.ts';
+import type { MemoryInode } from '../../../node/src/foundation/base/testing/memory-inode.ts';
+import { SECTOR_BYTES } from '../../../node/src/foundation/base/testing/memory-inode.ts';
+import type { MemoryTree } from '../../../node/src/foundation/base/testing/memory-tree.ts';
 import {
   CONTENT_PAGE_BYTES,
   type PagedContent,
-} from '../../../node/src/base/testing/paged-content.ts';
+} from '../../../node/src/foundation/base/testing/paged-content.ts';
 import type { SimRandom } from '../world/random.ts';
 
 export const CORRUPT_KINDS = [

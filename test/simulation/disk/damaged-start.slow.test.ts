@@ -1,7 +1,7 @@
 // A member that starts on corrupt files must either have all acknowledged data or fail with an
 // error that names the file.
 import { expect, test } from 'vitest';
-import { BackendCorruptError } from '../../../node/src/storage/index.ts';
+import { BackendCorruptError } from '../../../node/src/store/storage/index.ts';
 import { SimRandom } from '../world/random.ts';
 import { CORRUPT_KINDS, type CorruptKind, type CorruptPlace } from './corruption.ts';
 import type { DiskImage } from './sim-disk.ts';

@@ -1,7 +1,7 @@
 // Synced data always survives a power failure, and only data that was written can appear.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { DiskFile } from '../../../node/src/base/index.ts';
+import type { DiskFile } from '../../../node/src/foundation/base/index.ts';
 import { DiskWorld } from './testing/disk-world.ts';
 
 type Step =

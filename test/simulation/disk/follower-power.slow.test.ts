@@ -7,11 +7,11 @@ import {
   present,
   utf8FromText,
   type MemberId,
-} from '../../../node/src/base/index.ts';
-import { PeerCalls, openMember, type Member } from '../../../node/src/server/index.ts';
-import type { ServerConfig } from '../../../node/src/server-flags/index.ts';
-import { MessageType, type Message } from '../../../node/src/wire/gen/raft.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/base/index.ts';
+import { PeerCalls, openMember, type Member } from '../../../node/src/store/server/index.ts';
+import type { ServerConfig } from '../../../node/src/store/server-flags/index.ts';
+import { MessageType, type Message } from '../../../node/src/foundation/wire/gen/raft.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { MemberObserver } from '../checks/observer.ts';
 import { SimCluster } from '../cluster/sim-cluster.ts';
 import { scenarioWith } from '../testing/fake-runner.ts';

@@ -1,12 +1,12 @@
 // One process's view of a simulated disk.
-import type { MemoryInode } from '../../../node/src/base/testing/memory-inode.ts';
+import type { MemoryInode } from '../../../node/src/foundation/base/testing/memory-inode.ts';
 import {
   DiskError,
   MemoryDirectory,
   type MemoryTree,
-} from '../../../node/src/base/testing/memory-tree.ts';
-import { CONTENT_PAGE_BYTES } from '../../../node/src/base/testing/paged-content.ts';
-import type { Disk, DiskFile, OpenMode } from '../../../node/src/base/index.ts';
+} from '../../../node/src/foundation/base/testing/memory-tree.ts';
+import { CONTENT_PAGE_BYTES } from '../../../node/src/foundation/base/testing/paged-content.ts';
+import type { Disk, DiskFile, OpenMode } from '../../../node/src/foundation/base/index.ts';
 import type { SimRandom } from '../world/random.ts';
 import type { Operation, OperationOwner, OperationQueue } from './operation-queue.ts';
 

@@ -1,6 +1,6 @@
 // Pending operations on a simulated disk. Each has a latency, takes effect in one event and is then
 // reported to its process, if that is still running.
-import type { Timer } from '../../../node/src/base/index.ts';
+import type { Timer } from '../../../node/src/foundation/base/index.ts';
 import type { SimRandom } from '../world/random.ts';
 import type { Scheduler } from '../world/scheduler.ts';
 import type { Trace } from '../world/trace.ts';

@@ -1,5 +1,5 @@
 // With the default --vouch-timeout, a stale disk is safe only if a reachable peer can contradict it.
-import { formatId } from '../../../node/src/base/index.ts';
+import { formatId } from '../../../node/src/foundation/base/index.ts';
 import { DATA_DIR, type Host } from '../cluster/host.ts';
 
 const POSITIONS = `${DATA_DIR}/member/peer-positions`;

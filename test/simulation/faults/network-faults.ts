@@ -1,6 +1,6 @@
 // Partitioned and slow links between machines, including clients.
-import { utf8FromText } from '../../../node/src/base/index.ts';
-import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { KVService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { SimClient } from '../clients/index.ts';
 import type { Host } from '../cluster/host.ts';
 import type { FaultKind } from '../scenario.ts';

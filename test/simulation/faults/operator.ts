@@ -1,9 +1,9 @@
 // A simulated operator, who sends requests over the network like any client and retries until they
 // succeed.
-import type { ClusterMember } from '../../../node/src/apply/index.ts';
-import { assert, type MemberId } from '../../../node/src/base/index.ts';
-import type { Method } from '../../../node/src/wire/index.ts';
-import { ClusterService, MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
+import type { ClusterMember } from '../../../node/src/store/apply/index.ts';
+import { assert, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import type { Method } from '../../../node/src/foundation/wire/index.ts';
+import { ClusterService, MaintenanceService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { MemberObserver } from '../checks/observer.ts';
 import type { SimClient } from '../clients/index.ts';
 import { hostIn, peerUrlOf } from '../cluster/directory.ts';

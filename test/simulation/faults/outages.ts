@@ -1,6 +1,6 @@
 // Failures that leave a healthy quorum, one at a time, and how long each may delay a request. The
 // bounds are for the default timeouts, and for messages and syncs that take a few milliseconds.
-import { LARGE_KEYS } from '../../../node/src/apply/index.ts';
+import { LARGE_KEYS } from '../../../node/src/store/apply/index.ts';
 import type { Host } from '../cluster/host.ts';
 import type { Scenario } from '../scenario.ts';
 import { memberOn } from '../testing/story.ts';

@@ -1,7 +1,7 @@
 // Checks liveness during an outage, with requests that change nothing and are never retried.
-import { messageOf, utf8FromText } from '../../../node/src/base/index.ts';
-import { NOT_CONNECTED } from '../../../node/src/base/resend.ts';
-import { KVService, LeaseService } from '../../../node/src/wire/gen/rpc.ts';
+import { messageOf, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { NOT_CONNECTED } from '../../../node/src/foundation/base/resend.ts';
+import { KVService, LeaseService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { SimClient } from '../clients/index.ts';
 import type { Host } from '../cluster/host.ts';
 import type { NemesisParts } from './nemesis.ts';

@@ -1,7 +1,7 @@
 // Checks that a connected quorum with working disks commits within a bound, while other faults
 // last.
-import { utf8FromText, type MemberId } from '../../../node/src/base/index.ts';
-import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { utf8FromText, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import { KVService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { SimClient } from '../clients/index.ts';
 import type { Host } from '../cluster/host.ts';
 import type { SimProcess } from '../cluster/process.ts';

@@ -1,14 +1,14 @@
 // Disaster recovery: the whole cluster is lost and is restored from a client's snapshot.
-import { SILENT_LOGGER, type World } from '../../../node/src/base/index.ts';
-import { ConsistentIndex } from '../../../node/src/apply/index.ts';
-import { dataPaths } from '../../../node/src/server-flags/index.ts';
+import { SILENT_LOGGER, type World } from '../../../node/src/foundation/base/index.ts';
+import { ConsistentIndex } from '../../../node/src/store/apply/index.ts';
+import { dataPaths } from '../../../node/src/store/server-flags/index.ts';
 import {
   placeSnapshot,
   plannedCluster,
   writeRestoredMember,
-} from '../../../node/src/member-data/index.ts';
-import { Backend } from '../../../node/src/storage/index.ts';
-import { MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/store/member-data/index.ts';
+import { Backend } from '../../../node/src/store/storage/index.ts';
+import { MaintenanceService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { peerUrlOf } from '../cluster/directory.ts';
 import { DATA_DIR, type Host } from '../cluster/host.ts';
 import { MachineClock, ProcessClock } from '../world/clock.ts';

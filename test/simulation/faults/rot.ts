@@ -1,12 +1,12 @@
 // Damages pages that have checksums, on several members at once and while other faults continue.
 // Clients keep using those members, so the usual checks show that no wrong data is served.
-import { bytesFromLatin1, concatBytes } from '../../../node/src/base/index.ts';
-import { MemoryDisk } from '../../../node/src/base/testing/memory-disk.ts';
-import { FakeClock } from '../../../node/src/base/testing/fake-clock.ts';
-import type { Member } from '../../../node/src/server/index.ts';
-import { SCRUB_START, verifyFile } from '../../../node/src/storage/index.ts';
-import { usedPages } from '../../../node/src/storage/backend/testing/raw-file.ts';
-import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { bytesFromLatin1, concatBytes } from '../../../node/src/foundation/base/index.ts';
+import { MemoryDisk } from '../../../node/src/foundation/base/testing/memory-disk.ts';
+import { FakeClock } from '../../../node/src/foundation/base/testing/fake-clock.ts';
+import type { Member } from '../../../node/src/store/server/index.ts';
+import { SCRUB_START, verifyFile } from '../../../node/src/store/storage/index.ts';
+import { usedPages } from '../../../node/src/store/storage/backend/testing/raw-file.ts';
+import { KVService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { DATABASE, type Host } from '../cluster/host.ts';
 import type { CorruptKind } from '../disk/corruption.ts';
 import type { PlannedFault } from '../scenario.ts';

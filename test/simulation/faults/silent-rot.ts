@@ -1,9 +1,9 @@
 // Changes a value in pages that have no checksum, on one member or on a majority, as when one
 // damaged file has been copied. Only the comparison can notice, and nothing may be overwritten
 // until the operator chooses. Clients avoid those members meanwhile.
-import { bytesFromLatin1 } from '../../../node/src/base/index.ts';
-import { withoutChecksums } from '../../../node/src/storage/backend/testing/raw-file.ts';
-import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { bytesFromLatin1 } from '../../../node/src/foundation/base/index.ts';
+import { withoutChecksums } from '../../../node/src/store/storage/backend/testing/raw-file.ts';
+import { KVService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { peerUrlOf } from '../cluster/directory.ts';
 import { DATABASE, DATA_DIR, type Host } from '../cluster/host.ts';
 import type { FaultMaker, Nemesis } from './nemesis.ts';

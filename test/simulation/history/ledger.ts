@@ -1,9 +1,9 @@
 // Checks that no member gives up, mixes or votes against the writes that its disk has, in runs in
 // which the cluster may lose acknowledged writes. Each write adds a key, so a store's keys in
 // revision order are its history.
-import { crc32c, latin1FromBytes, type MemberId } from '../../../node/src/base/index.ts';
-import type { Member } from '../../../node/src/server/index.ts';
-import type { Entry } from '../../../node/src/wire/gen/raft.ts';
+import { crc32c, latin1FromBytes, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import type { Member } from '../../../node/src/store/server/index.ts';
+import type { Entry } from '../../../node/src/foundation/wire/gen/raft.ts';
 import type { MemberObserver } from '../checks/observer.ts';
 import { DATA_DIR, type Host } from '../cluster/host.ts';
 

@@ -1,8 +1,8 @@
 // The cluster of a `history` run, with a writer, a supervisor that restarts processes, and the
 // actions that the plot takes.
-import { bytesFromLatin1, messageOf } from '../../../node/src/base/index.ts';
-import type { Member } from '../../../node/src/server/index.ts';
-import { CompactionRequest, PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { bytesFromLatin1, messageOf } from '../../../node/src/foundation/base/index.ts';
+import type { Member } from '../../../node/src/store/server/index.ts';
+import { CompactionRequest, PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { peerUrlOf } from '../cluster/directory.ts';
 import type { Host } from '../cluster/host.ts';
 import { SimCluster } from '../cluster/sim-cluster.ts';

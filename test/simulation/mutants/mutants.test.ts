@@ -41,7 +41,7 @@ test('a process that installs a mutant runs the mutated source', () => {
   const program = `
     import { install } from ${JSON.stringify(new URL('hook.ts', import.meta.url).href)};
     import { MUTANTS } from ${JSON.stringify(new URL('catalog.ts', import.meta.url).href)};
-    const raft = ${JSON.stringify(new URL('../../../node/src/raft/index.ts', import.meta.url).href)};
+    const raft = ${JSON.stringify(new URL('../../../node/src/store/raft/index.ts', import.meta.url).href)};
     if (process.argv[1] === 'mutated') install(MUTANTS.find(({ name }) => name === 'conflict-kept'));
     const log = new (await import(raft)).Log();
     for (const term of [5, 7]) log.merge([{ index: 1, term, data: new Uint8Array() }]);

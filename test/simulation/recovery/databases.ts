@@ -1,9 +1,9 @@
 // Recoveries that replace a member's database. Writes continue meanwhile, and one peer is down, so
 // each write is acknowledged only because the recovering member has stored it.
-import { EMPTY_BYTES, present } from '../../../node/src/base/index.ts';
-import { dataPaths } from '../../../node/src/server-flags/index.ts';
-import { markerPath } from '../../../node/src/integrity/index.ts';
-import { usedPages } from '../../../node/src/storage/backend/testing/raw-file.ts';
+import { EMPTY_BYTES, present } from '../../../node/src/foundation/base/index.ts';
+import { dataPaths } from '../../../node/src/store/server-flags/index.ts';
+import { markerPath } from '../../../node/src/store/integrity/index.ts';
+import { usedPages } from '../../../node/src/store/storage/backend/testing/raw-file.ts';
 import { DATABASE, DATA_DIR, type Host } from '../cluster/host.ts';
 import { memberOn } from '../testing/story.ts';
 import type { PreparedRecovery, Recovery } from './interrupt.ts';

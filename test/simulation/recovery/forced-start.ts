@@ -1,5 +1,5 @@
 // A start with --force-new-cluster, after all but one or two of five members were lost.
-import { present } from '../../../node/src/base/index.ts';
+import { present } from '../../../node/src/foundation/base/index.ts';
 import type { Host } from '../cluster/host.ts';
 import { memberOn } from '../testing/story.ts';
 import type { Recovery } from './interrupt.ts';

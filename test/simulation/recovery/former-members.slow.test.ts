@@ -1,6 +1,6 @@
 // After --force-new-cluster on an older disk, members that this disk never knew can still call.
 import { expect, test } from 'vitest';
-import { REVISION_BUMP, present } from '../../../node/src/base/index.ts';
+import { REVISION_BUMP, present } from '../../../node/src/foundation/base/index.ts';
 import { memberOn } from '../testing/story.ts';
 import { addMember, growTo } from './members.ts';
 import { Trial, keysOn } from './trial.ts';

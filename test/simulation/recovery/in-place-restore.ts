@@ -7,12 +7,12 @@ import {
   formatId,
   present,
   textFromUtf8,
-} from '../../../node/src/base/index.ts';
-import { bufferedRequest, dispatch, endpointFor } from '../../../node/src/peer/index.ts';
-import { finishRestore, plannedCluster } from '../../../node/src/member-data/index.ts';
-import { restoreEndpoints } from '../../../node/src/server/restore/routes.ts';
-import { MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
-import { PEER_ROUTES } from '../../../node/src/wire/peer-routes.ts';
+} from '../../../node/src/foundation/base/index.ts';
+import { bufferedRequest, dispatch, endpointFor } from '../../../node/src/store/peer/index.ts';
+import { finishRestore, plannedCluster } from '../../../node/src/store/member-data/index.ts';
+import { restoreEndpoints } from '../../../node/src/store/server/restore/routes.ts';
+import { MaintenanceService } from '../../../node/src/foundation/wire/gen/rpc.ts';
+import { PEER_ROUTES } from '../../../node/src/foundation/wire/peer-routes.ts';
 import { peerUrlOf } from '../cluster/directory.ts';
 import { DATA_DIR, type Host } from '../cluster/host.ts';
 import { memberOn } from '../testing/story.ts';

@@ -1,6 +1,6 @@
 // Stops a recovering member after one disk operation, starts it again with the same flags, and
 // checks that the cluster returns to health with every acknowledged write.
-import { messageOf } from '../../../node/src/base/index.ts';
+import { messageOf } from '../../../node/src/foundation/base/index.ts';
 import type { Host } from '../cluster/host.ts';
 import { finalStates } from '../final-states.ts';
 import { memberOn } from '../testing/story.ts';

@@ -1,5 +1,5 @@
 // Recoveries that start from an empty disk.
-import { present, type Timer } from '../../../node/src/base/index.ts';
+import { present, type Timer } from '../../../node/src/foundation/base/index.ts';
 import type { Host } from '../cluster/host.ts';
 import type { PreparedRecovery, Recovery } from './interrupt.ts';
 import {

@@ -1,5 +1,5 @@
 // The operator's steps that the recoveries share.
-import { ClusterService } from '../../../node/src/wire/gen/rpc.ts';
+import { ClusterService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { SimClient } from '../clients/index.ts';
 import { peerUrlOf } from '../cluster/directory.ts';
 import type { Host } from '../cluster/host.ts';

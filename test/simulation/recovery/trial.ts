@@ -1,7 +1,7 @@
 // One simulated cluster in which one member recovers, with a supervisor and a writing client.
-import { present, textFromUtf8, utf8FromText } from '../../../node/src/base/index.ts';
-import type { Member } from '../../../node/src/server/index.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { present, textFromUtf8, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import type { Member } from '../../../node/src/store/server/index.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Checks } from '../checks/checks.ts';
 import type { StopReason } from '../checks/observer.ts';
 import type { Host } from '../cluster/host.ts';

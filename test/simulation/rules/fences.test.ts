@@ -1,8 +1,8 @@
 // Rules for fenced proposals: a write is proposed again only if it can never be committed.
 import { describe, expect, test } from 'vitest';
-import { entryRequest } from '../../../node/src/apply/index.ts';
-import type { MemberId } from '../../../node/src/base/index.ts';
-import type { Message } from '../../../node/src/wire/gen/raft.ts';
+import { entryRequest } from '../../../node/src/store/apply/index.ts';
+import type { MemberId } from '../../../node/src/foundation/base/index.ts';
+import type { Message } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { elect, follower, leader, offerSnapshot } from './roles.ts';
 import { A, append, B, carrying, EMPTY, only, put, putRequest, track } from './script.ts';
 import type { Subject } from './subject.ts';

@@ -1,7 +1,7 @@
 // Rules for the history check: a member never follows a history that contradicts its own.
 import { describe, expect, test } from 'vitest';
-import { jsonFromMembers } from '../../../node/src/apply/index.ts';
-import { crc32c } from '../../../node/src/base/index.ts';
+import { jsonFromMembers } from '../../../node/src/store/apply/index.ts';
+import { crc32c } from '../../../node/src/foundation/base/index.ts';
 import { DATABASE } from '../cluster/host.ts';
 import { follower, grants, offerSnapshot, started } from './roles.ts';
 import { A, append, B, EMPTY, only, put } from './script.ts';

@@ -1,7 +1,7 @@
 // Rules that keep a lease from expiring before the time that a leader has promised.
 import { describe, expect, test } from 'vitest';
-import { encode } from '../../../node/src/wire/index.ts';
-import { InternalRaftRequest } from '../../../node/src/wire/gen/raft-internal.ts';
+import { encode } from '../../../node/src/foundation/wire/index.ts';
+import { InternalRaftRequest } from '../../../node/src/foundation/wire/gen/raft-internal.ts';
 import { elect, follower, leader } from './roles.ts';
 import { A, append, B, EMPTY, only, track } from './script.ts';
 import type { Subject } from './subject.ts';

@@ -1,8 +1,8 @@
 // Rules for learners and membership changes.
 import { describe, expect, test } from 'vitest';
-import { jsonFromMembers } from '../../../node/src/apply/index.ts';
-import { decode } from '../../../node/src/wire/index.ts';
-import { ConfChange, Entry, EntryType } from '../../../node/src/wire/gen/raft.ts';
+import { jsonFromMembers } from '../../../node/src/store/apply/index.ts';
+import { decode } from '../../../node/src/foundation/wire/index.ts';
+import { ConfChange, Entry, EntryType } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { peerUrlOf } from '../cluster/directory.ts';
 import { acknowledgementsIn, elect, follower, grants, leader, started } from './roles.ts';
 import {

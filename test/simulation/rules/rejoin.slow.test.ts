@@ -1,7 +1,7 @@
 // Whole members, of which one rejoins with an emptied disk and restarts before it has caught up.
 import { expect, test } from 'vitest';
-import { present, utf8FromText } from '../../../node/src/base/index.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { present, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { DATA_DIR } from '../cluster/host.ts';
 import { memberOn, Story } from '../testing/story.ts';
 

@@ -1,8 +1,8 @@
 // A replica without a server, for rules that depend on the exact order of writes and messages.
-import type { MemberId } from '../../../node/src/base/index.ts';
-import { Log, type Replica } from '../../../node/src/raft/index.ts';
-import { testReplica } from '../../../node/src/raft/testing.ts';
-import { Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
+import type { MemberId } from '../../../node/src/foundation/base/index.ts';
+import { Log, type Replica } from '../../../node/src/store/raft/index.ts';
+import { testReplica } from '../../../node/src/store/raft/testing.ts';
+import { Message, MessageType } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { A, B, only, SELF, TRANSFER, type Kind } from './script.ts';
 
 export type Options = Parameters<typeof testReplica>[2];

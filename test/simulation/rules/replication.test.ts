@@ -1,6 +1,6 @@
 // Rules for appends, acknowledgements and the commit index.
 import { describe, expect, test } from 'vitest';
-import { Entry, Message } from '../../../node/src/wire/gen/raft.ts';
+import { Entry, Message } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { acknowledgementsIn, elect, follower, leader, write } from './roles.ts';
 import {
   A,

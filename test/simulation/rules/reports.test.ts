@@ -1,8 +1,8 @@
 // Rules for the stale-disk check: what a member reports, and what it concludes from reports.
 import { describe, expect, test } from 'vitest';
-import type { MemberId } from '../../../node/src/base/index.ts';
-import type { PeerReport, Replica } from '../../../node/src/raft/index.ts';
-import { Entry } from '../../../node/src/wire/gen/raft.ts';
+import type { MemberId } from '../../../node/src/foundation/base/index.ts';
+import type { PeerReport, Replica } from '../../../node/src/store/raft/index.ts';
+import { Entry } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { lead, replicaWith, sync, tell, tick, votesFor } from './replica.ts';
 import { A, add, append, B, C, campaignsIn, D, EMPTY, only, SELF } from './script.ts';
 

@@ -1,7 +1,7 @@
 // Rules for proposals and linearizable reads.
 import { describe, expect, test } from 'vitest';
-import { crc32c, type MemberId } from '../../../node/src/base/index.ts';
-import type { Message } from '../../../node/src/wire/gen/raft.ts';
+import { crc32c, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import type { Message } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { acknowledgementsIn, elect, follower, leader, started } from './roles.ts';
 import {
   A,

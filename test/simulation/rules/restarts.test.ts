@@ -1,6 +1,6 @@
 // Rules for the log on disk, and for starting from a disk that lacks something.
 import { describe, expect, test } from 'vitest';
-import { formatId } from '../../../node/src/base/index.ts';
+import { formatId } from '../../../node/src/foundation/base/index.ts';
 import { DATABASE } from '../cluster/host.ts';
 import { acknowledgementsIn, follower, grants, offerSnapshot, started } from './roles.ts';
 import { A, add, append, B, C, campaignsIn, EMPTY, only, put, SELF } from './script.ts';

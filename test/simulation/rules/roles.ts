@@ -1,7 +1,7 @@
 // Brings a member into the state that a test starts from. With three members, entries 1 to 3 are
 // the bootstrap entries of term 1, and entry 4 is the empty entry of term 2.
-import type { MemberId } from '../../../node/src/base/index.ts';
-import { ConfState, Snapshot, type Message } from '../../../node/src/wire/gen/raft.ts';
+import type { MemberId } from '../../../node/src/foundation/base/index.ts';
+import { ConfState, Snapshot, type Message } from '../../../node/src/foundation/wire/gen/raft.ts';
 import {
   A,
   append,

@@ -1,8 +1,8 @@
 // The members, entries and messages that the scripted peers use.
-import { bytesFromMemberChange } from '../../../node/src/apply/index.ts';
-import { utf8FromText, type MemberId } from '../../../node/src/base/index.ts';
-import { memberIdOf } from '../../../node/src/server-flags/index.ts';
-import { encode } from '../../../node/src/wire/index.ts';
+import { bytesFromMemberChange } from '../../../node/src/store/apply/index.ts';
+import { utf8FromText, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import { memberIdOf } from '../../../node/src/store/server-flags/index.ts';
+import { encode } from '../../../node/src/foundation/wire/index.ts';
 import {
   ConfChange,
   ConfChangeType,
@@ -10,9 +10,9 @@ import {
   EntryType,
   MessageType,
   type Message,
-} from '../../../node/src/wire/gen/raft.ts';
-import { InternalRaftRequest } from '../../../node/src/wire/gen/raft-internal.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+} from '../../../node/src/foundation/wire/gen/raft.ts';
+import { InternalRaftRequest } from '../../../node/src/foundation/wire/gen/raft-internal.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { peerUrlOf } from '../cluster/directory.ts';
 
 export const TOKEN = 'rules';

@@ -1,6 +1,6 @@
 // Rules for sending, receiving and storing snapshots.
 import { describe, expect, test } from 'vitest';
-import { formatId, textFromUtf8 } from '../../../node/src/base/index.ts';
+import { formatId, textFromUtf8 } from '../../../node/src/foundation/base/index.ts';
 import type { DiskImage } from '../disk/sim-disk.ts';
 import { acknowledgementsIn, follower, leader, offerSnapshot, started, write } from './roles.ts';
 import {

@@ -1,9 +1,9 @@
 // What a disk holds after a power failure that loses everything unsynced. The log is parsed here,
 // independently of the code that replays it.
-import { RecordType } from '../../../node/src/storage/wal/format.ts';
-import { decode } from '../../../node/src/wire/index.ts';
-import { Entry, HardState } from '../../../node/src/wire/gen/raft.ts';
-import { Record, Snapshot } from '../../../node/src/wire/gen/record.ts';
+import { RecordType } from '../../../node/src/store/storage/wal/format.ts';
+import { decode } from '../../../node/src/foundation/wire/index.ts';
+import { Entry, HardState } from '../../../node/src/foundation/wire/gen/raft.ts';
+import { Record, Snapshot } from '../../../node/src/foundation/wire/gen/record.ts';
 import { DiskImage } from '../disk/sim-disk.ts';
 
 export interface Stored extends HardState {

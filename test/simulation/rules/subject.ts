@@ -1,18 +1,18 @@
 // One real member on a simulated disk and clock, whose peers are played by the test. Tests see its
 // messages, its files and its responses to clients, and nothing of how it replicates.
-import { formatId, present, utf8FromText, type MemberId } from '../../../node/src/base/index.ts';
-import { SILENT_LOGGER } from '../../../node/src/base/logger.ts';
-import { buildConfig, clusterIdOf } from '../../../node/src/server-flags/index.ts';
+import { formatId, present, utf8FromText, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import { SILENT_LOGGER } from '../../../node/src/foundation/base/logger.ts';
+import { buildConfig, clusterIdOf } from '../../../node/src/store/server-flags/index.ts';
 import {
   PeerCalls,
   openMember,
   type Member,
   type MemberTransport,
-} from '../../../node/src/server/index.ts';
-import type { PeerCall, PeerResponse } from '../../../node/src/peer/index.ts';
-import { isPacket } from '../../../node/src/peer/index.ts';
-import { decode, encode } from '../../../node/src/wire/index.ts';
-import { Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
+} from '../../../node/src/store/server/index.ts';
+import type { PeerCall, PeerResponse } from '../../../node/src/store/peer/index.ts';
+import { isPacket } from '../../../node/src/store/peer/index.ts';
+import { decode, encode } from '../../../node/src/foundation/wire/index.ts';
+import { Message, MessageType } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { hostIn, peerUrlOf } from '../cluster/directory.ts';
 import { gatedDisk } from '../cluster/gated-disk.ts';
 import { SimDisk, type DiskImage } from '../disk/sim-disk.ts';

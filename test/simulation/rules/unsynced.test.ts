@@ -1,6 +1,6 @@
 // Rules for what may happen before the disk has caught up, and for messages that arrive late.
 import { describe, expect, test } from 'vitest';
-import { ConfState, Entry, Snapshot } from '../../../node/src/wire/gen/raft.ts';
+import { ConfState, Entry, Snapshot } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { lead, replicaWith, sync, tell, tick, votesFor } from './replica.ts';
 import { A, add, append, B, C, campaignsIn, D, EMPTY, only, readRequest, SELF } from './script.ts';
 

@@ -1,9 +1,9 @@
 // A model of a data directory.
-import type { ClusterMember } from '../../../node/src/apply/index.ts';
-import { assert } from '../../../node/src/base/index.ts';
-import type { LostState, StoredLog } from '../../../node/src/integrity/index.ts';
-import type { DiskPosition, DiskWrite } from '../../../node/src/raft/index.ts';
-import { HardState, type Entry } from '../../../node/src/wire/gen/raft.ts';
+import type { ClusterMember } from '../../../node/src/store/apply/index.ts';
+import { assert } from '../../../node/src/foundation/base/index.ts';
+import type { LostState, StoredLog } from '../../../node/src/store/integrity/index.ts';
+import type { DiskPosition, DiskWrite } from '../../../node/src/store/raft/index.ts';
+import { HardState, type Entry } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { entriesIn, idOf } from './entries.ts';
 import type { WritePart } from './events.ts';
 

@@ -1,9 +1,9 @@
 // The entries of the search, and the member list and the snapshot that a sequence of them yields.
-import { confStateOf, entryRequest, type ClusterMember } from '../../../node/src/apply/index.ts';
-import type { MemberId } from '../../../node/src/base/index.ts';
-import type { EntryId } from '../../../node/src/raft/index.ts';
-import { confChangeOf } from '../../../node/src/server/member/member-change.ts';
-import { decode, encode } from '../../../node/src/wire/index.ts';
+import { confStateOf, entryRequest, type ClusterMember } from '../../../node/src/store/apply/index.ts';
+import type { MemberId } from '../../../node/src/foundation/base/index.ts';
+import type { EntryId } from '../../../node/src/store/raft/index.ts';
+import { confChangeOf } from '../../../node/src/store/server/member/member-change.ts';
+import { decode, encode } from '../../../node/src/foundation/wire/index.ts';
 import {
   ConfChange,
   ConfChangeType,
@@ -11,7 +11,7 @@ import {
   EntryType,
   Message,
   type Snapshot,
-} from '../../../node/src/wire/gen/raft.ts';
+} from '../../../node/src/foundation/wire/gen/raft.ts';
 
 /** `voter` adds a voter, or promotes a learner. */
 export type Change = readonly ['voter' | 'learner' | 'remove', number];

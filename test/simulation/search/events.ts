@@ -1,8 +1,8 @@
 // What can happen to one member.
-import type { ClusterMember } from '../../../node/src/apply/index.ts';
-import type { MemberId } from '../../../node/src/base/index.ts';
-import type { DiskPosition, PeerReport } from '../../../node/src/raft/index.ts';
-import { MessageType, type Message } from '../../../node/src/wire/gen/raft.ts';
+import type { ClusterMember } from '../../../node/src/store/apply/index.ts';
+import type { MemberId } from '../../../node/src/foundation/base/index.ts';
+import type { DiskPosition, PeerReport } from '../../../node/src/store/raft/index.ts';
+import { MessageType, type Message } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { nameOf, type Change } from './entries.ts';
 
 /** A peer's member list, and the index of the last change in it. */

@@ -1,7 +1,7 @@
 // The states of single members and the steps between them. A cluster's states combine the same few
 // over and over, so each step runs on the real code only once.
 import { hash } from 'node:crypto';
-import { present } from '../../../node/src/base/index.ts';
+import { present } from '../../../node/src/foundation/base/index.ts';
 import { nameOf } from './entries.ts';
 import type { Event } from './events.ts';
 import type { Machine } from './machine.ts';

@@ -1,5 +1,5 @@
 // What must hold between the members, and between the present and the past of an execution.
-import { assert } from '../../../node/src/base/index.ts';
+import { assert } from '../../../node/src/foundation/base/index.ts';
 import { Fingerprints } from './fingerprints.ts';
 import type { MemberState } from './graph.ts';
 

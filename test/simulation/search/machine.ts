@@ -1,9 +1,9 @@
 // One member across its restarts. It does the work that the replica hands out, as replica-driver.ts
 // and apply-effects.ts do, and checks what one member can violate alone.
-import { confStateOf } from '../../../node/src/apply/index.ts';
-import { assert, present, type MemberId } from '../../../node/src/base/index.ts';
-import { PeerPositions } from '../../../node/src/integrity/index.ts';
-import { Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
+import { confStateOf } from '../../../node/src/store/apply/index.ts';
+import { assert, present, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import { PeerPositions } from '../../../node/src/store/integrity/index.ts';
+import { Message, MessageType } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { ModelDisk } from './disk.ts';
 import {
   changeEntry,

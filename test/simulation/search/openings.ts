@@ -1,5 +1,5 @@
 // The starting points of the searches.
-import { MessageType } from '../../../node/src/wire/gen/raft.ts';
+import { MessageType } from '../../../node/src/foundation/wire/gen/raft.ts';
 import type { Opening } from './case.ts';
 import type { Change } from './entries.ts';
 import type { Step } from './graph.ts';

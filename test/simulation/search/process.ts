@@ -1,19 +1,19 @@
 // One run of a member's process: the real start-up decisions, replica and proposal queue. It holds no
 // closures over its own state, so that `copyOf` can copy it.
-import { assert, SILENT_LOGGER, type Clock, type MemberId } from '../../../node/src/base/index.ts';
-import { FakeClock } from '../../../node/src/base/testing/fake-clock.ts';
-import { Replica, type DiskWrite, type ReplicaHost } from '../../../node/src/raft/index.ts';
+import { assert, SILENT_LOGGER, type Clock, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import { FakeClock } from '../../../node/src/foundation/base/testing/fake-clock.ts';
+import { Replica, type DiskWrite, type ReplicaHost } from '../../../node/src/store/raft/index.ts';
 import {
   firstStartState,
   replicaStartOptions,
   restartState,
-} from '../../../node/src/server/data-dir/start-state.ts';
-import { bootstrapEntry } from '../../../node/src/member-data/bootstrap-plan.ts';
-import { RequestIds, Waiters } from '../../../node/src/server/member/proposals.ts';
-import { Proposer } from '../../../node/src/server/member/proposer.ts';
-import type { Entry, Message, Snapshot } from '../../../node/src/wire/gen/raft.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
-import type { ClusterMember } from '../../../node/src/apply/index.ts';
+} from '../../../node/src/store/server/data-dir/start-state.ts';
+import { bootstrapEntry } from '../../../node/src/store/member-data/bootstrap-plan.ts';
+import { RequestIds, Waiters } from '../../../node/src/store/server/member/proposals.ts';
+import { Proposer } from '../../../node/src/store/server/member/proposer.ts';
+import type { Entry, Message, Snapshot } from '../../../node/src/foundation/wire/gen/raft.ts';
+import { PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
+import type { ClusterMember } from '../../../node/src/store/apply/index.ts';
 import type { ModelDisk } from './disk.ts';
 import { idOf, MemberList } from './entries.ts';
 import { constant } from './values.ts';

@@ -1,7 +1,7 @@
 // Checks what a member's messages promise against its disk and its earlier messages.
-import { confStateOf } from '../../../node/src/apply/index.ts';
-import { assert, type MemberId } from '../../../node/src/base/index.ts';
-import { MessageType, type Message } from '../../../node/src/wire/gen/raft.ts';
+import { confStateOf } from '../../../node/src/store/apply/index.ts';
+import { assert, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import { MessageType, type Message } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { isChange, MemberList, nameOf } from './entries.ts';
 import type { ModelDisk } from './disk.ts';
 import type { Listing } from './events.ts';

@@ -1,5 +1,5 @@
 // Reports a search like a simulation run, so that it can detect mutants.
-import { present } from '../../../node/src/base/index.ts';
+import { present } from '../../../node/src/foundation/base/index.ts';
 import { failedReport } from '../cli/runner.ts';
 import type { RunReport } from '../report.ts';
 import type { Scenario } from '../scenario.ts';

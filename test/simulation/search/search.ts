@@ -4,8 +4,8 @@
 // one. A delayed one finishes at any later point or never, which covers loss and reordering. A
 // repeated message arrives in order, and is delayed too. A cut splits the network in two, or heals
 // it.
-import { messageOf } from '../../../node/src/base/index.ts';
-import { MessageType } from '../../../node/src/wire/gen/raft.ts';
+import { messageOf } from '../../../node/src/foundation/base/index.ts';
+import { MessageType } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { CHOICES, eventsOf, wipesOf, type Case, type Choice, type Injection } from './case.ts';
 import { describeEvent } from './events.ts';
 import { Fingerprints } from './fingerprints.ts';

@@ -1,7 +1,7 @@
 // Copies and serializes object graphs, so that the real classes need no support for the search.
-import { IdMap, Slab } from '../../../node/src/base/index.ts';
-import type { Waiter } from '../../../node/src/server/member/proposals.ts';
-import type { Entry } from '../../../node/src/wire/gen/raft.ts';
+import { IdMap, Slab } from '../../../node/src/foundation/base/index.ts';
+import type { Waiter } from '../../../node/src/store/server/member/proposals.ts';
+import type { Entry } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { nameOf } from './entries.ts';
 
 const CONSTANTS = new WeakMap<object, string>();

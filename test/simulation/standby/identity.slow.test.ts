@@ -1,7 +1,7 @@
 // What must not change a role: restores, reinstallations, copies, old settings and drills. A third of
 // the schedules give all clusters one name.
 import { describe, expect, test } from 'vitest';
-import { isDrill } from '../../../node/src/standby-state/index.ts';
+import { isDrill } from '../../../node/src/operations/standby-state/index.ts';
 import { keysOf } from './ledger.ts';
 import {
   SEEDS,

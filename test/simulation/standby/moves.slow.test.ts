@@ -1,7 +1,7 @@
 // Moves between sites under faults. ledger.ts checks the invariants throughout, and each test checks
 // how its story ends.
 import { describe, expect, test } from 'vitest';
-import { loadArchive } from '../../../node/src/backup/index.ts';
+import { loadArchive } from '../../../node/src/operations/backup/index.ts';
 import { SEEDS, follows, move, nameSuccessor, oldData, restore, tokenOf } from './operator.ts';
 import { Schedule } from './schedule.ts';
 

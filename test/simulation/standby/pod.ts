@@ -1,12 +1,12 @@
 // A member's process with the real standby code around it, as pod/pod-member.ts runs it. Unlike a
 // pod, a member that a promotion leaves out does not join.
-import { pause } from '../../../node/src/base/index.ts';
-import type { StandbyProgress } from '../../../node/src/wire/standby-progress.ts';
-import { Promotions } from '../../../node/src/backup/archive/promotions.ts';
-import { PrimaryWatch } from '../../../node/src/standby/primary-watch.ts';
-import { primaryOf } from '../../../node/src/standby/primary.ts';
-import type { Site } from '../../../node/src/standby/site.ts';
-import { StandbyMember } from '../../../node/src/standby/standby-member.ts';
+import { pause } from '../../../node/src/foundation/base/index.ts';
+import type { StandbyProgress } from '../../../node/src/foundation/wire/standby-progress.ts';
+import { Promotions } from '../../../node/src/operations/backup/archive/promotions.ts';
+import { PrimaryWatch } from '../../../node/src/operations/standby/primary-watch.ts';
+import { primaryOf } from '../../../node/src/operations/standby/primary.ts';
+import type { Site } from '../../../node/src/operations/standby/site.ts';
+import { StandbyMember } from '../../../node/src/operations/standby/standby-member.ts';
 import { gatedDisk } from '../cluster/gated-disk.ts';
 import { DATA_DIR, type Host } from '../cluster/host.ts';
 import { ProcessClock } from '../world/clock.ts';

@@ -1,6 +1,6 @@
 // One run: a primary, two standbys, clients, and faults that are drawn from a seed.
-import { standbySummary } from '../../../node/src/wire/standby-progress.ts';
-import { sealingKey } from '../../../node/src/backup/encryption.ts';
+import { standbySummary } from '../../../node/src/foundation/wire/standby-progress.ts';
+import { sealingKey } from '../../../node/src/operations/backup/encryption.ts';
 import { SimRandom } from '../world/random.ts';
 import { Scheduler } from '../world/scheduler.ts';
 import { Ledger } from './ledger.ts';

@@ -3,12 +3,12 @@ import {
   NEW_PRIMARY,
   NEW_STANDBY,
   type StandbyState,
-} from '../../../node/src/standby-state/index.ts';
-import { agreedToken } from '../../../node/src/wire/standby-progress.ts';
-import { hexFromBytes, type Logger } from '../../../node/src/base/index.ts';
-import type { SealingKey } from '../../../node/src/backup/encryption.ts';
-import { BackupError, type Destination } from '../../../node/src/backup/index.ts';
-import type { StandbySettings } from '../../../node/src/standby/role.ts';
+} from '../../../node/src/operations/standby-state/index.ts';
+import { agreedToken } from '../../../node/src/foundation/wire/standby-progress.ts';
+import { hexFromBytes, type Logger } from '../../../node/src/foundation/base/index.ts';
+import type { SealingKey } from '../../../node/src/operations/backup/encryption.ts';
+import { BackupError, type Destination } from '../../../node/src/operations/backup/index.ts';
+import type { StandbySettings } from '../../../node/src/operations/standby/role.ts';
 import { ArchiverHost } from '../archive/archiver-host.ts';
 import { SimBucket, within } from '../archive/bucket.ts';
 import type { MemberObserver } from '../checks/observer.ts';

@@ -1,6 +1,6 @@
 // Scripts a simulated cluster step by step.
-import { present } from '../../../node/src/base/index.ts';
-import type { Member } from '../../../node/src/server/index.ts';
+import { present } from '../../../node/src/foundation/base/index.ts';
+import type { Member } from '../../../node/src/store/server/index.ts';
 import type { Host } from '../cluster/host.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { Scenario } from '../scenario.ts';

@@ -1,6 +1,6 @@
 // A process's view of its machine's clock. It drifts from true time, its wall time can jump, and no
 // callbacks run while the process is paused or dead.
-import type { Clock, Timer } from '../../../node/src/base/index.ts';
+import type { Clock, Timer } from '../../../node/src/foundation/base/index.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** 2026-01-01T00:00:00Z; each machine adds its own error. */

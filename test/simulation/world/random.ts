@@ -1,6 +1,6 @@
 // Seeded randomness with an independent stream for each use, so that removing one kind of fault
 // changes no other random choice.
-import { assert, type Random } from '../../../node/src/base/index.ts';
+import { assert, type Random } from '../../../node/src/foundation/base/index.ts';
 
 export class SimRandom implements Random {
   private readonly seed: number;

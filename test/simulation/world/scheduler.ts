@@ -1,6 +1,6 @@
 // Simulated time as an event queue. Each event runs to completion, including its promises, before
 // the next starts.
-import type { Timer } from '../../../node/src/base/index.ts';
+import type { Timer } from '../../../node/src/foundation/base/index.ts';
 
 /**
  * An event-loop iteration costs as much as an event, but it is what reports unhandled rejections.

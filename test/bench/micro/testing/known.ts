@@ -1,5 +1,5 @@
 // Benchmarks with known allocations on 64-bit pointers, for testing the measurement.
-import type { Benchmarks } from '../../../../node/src/base/testing/benchmark.ts';
+import type { Benchmarks } from '../../../../node/src/foundation/base/testing/benchmark.ts';
 
 /** Map, properties and elements of 8 bytes each, then one field: 32 bytes. */
 class Box {

@@ -9,7 +9,7 @@ import { RUN_KUBERNETES } from '../page.ts';
 import { assertIntact, deployWorkload, scaleWorkload, storedObjects } from '../workload.ts';
 import { Writer } from '../../../support/writer.ts';
 import { clientOf } from '../client.ts';
-import type { Client } from '../../../../node/src/client/index.ts';
+import type { Client } from '../../../../node/src/foundation/client/index.ts';
 
 /** kind's nodes fail the checks of the kernel and of swap. */
 const LENIENT =

@@ -2,26 +2,26 @@
 // archiving, without Raft.
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
-import type { MemberLink } from '../../../../node/src/backup/archive/source.ts';
-import { updateManifest } from '../../../../node/src/backup/manifest-store.ts';
-import { seal } from '../../../../node/src/backup/encryption.ts';
-import type { Destination, Manifest, SealingKey } from '../../../../node/src/backup/index.ts';
-import { dataObject } from '../../../../node/src/backup/manifest.ts';
-import { ArchivedCluster } from '../../../../node/src/recovery/testing/archived-cluster.ts';
-import { manifestAt, sha256Of } from '../../../../node/src/backup/testing/manifests.ts';
+import type { MemberLink } from '../../../../node/src/operations/backup/archive/source.ts';
+import { updateManifest } from '../../../../node/src/operations/backup/manifest-store.ts';
+import { seal } from '../../../../node/src/operations/backup/encryption.ts';
+import type { Destination, Manifest, SealingKey } from '../../../../node/src/operations/backup/index.ts';
+import { dataObject } from '../../../../node/src/operations/backup/manifest.ts';
+import { ArchivedCluster } from '../../../../node/src/operations/recovery/testing/archived-cluster.ts';
+import { manifestAt, sha256Of } from '../../../../node/src/operations/backup/testing/manifests.ts';
 import {
   SILENT_LOGGER,
   formatId,
   hexFromBytes,
   type World,
-} from '../../../../node/src/base/index.ts';
-import { Archiving } from '../../../../node/src/server/archive/archiving.ts';
-import { buildConfig } from '../../../../node/src/server-flags/index.ts';
-import type { Member } from '../../../../node/src/server/index.ts';
-import type { Bootstrapped } from '../../../../node/src/server/member/member-deps.ts';
-import type { InternalRaftRequest } from '../../../../node/src/wire/gen/raft-internal.ts';
-import { OriginResponse } from '../../../../node/src/wire/gen/archive.ts';
-import { ResponseHeader } from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/base/index.ts';
+import { Archiving } from '../../../../node/src/store/server/archive/archiving.ts';
+import { buildConfig } from '../../../../node/src/store/server-flags/index.ts';
+import type { Member } from '../../../../node/src/store/server/index.ts';
+import type { Bootstrapped } from '../../../../node/src/store/server/member/member-deps.ts';
+import type { InternalRaftRequest } from '../../../../node/src/foundation/wire/gen/raft-internal.ts';
+import { OriginResponse } from '../../../../node/src/foundation/wire/gen/archive.ts';
+import { ResponseHeader } from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { Model, addUser, stateOf, type Change } from './model.ts';
 
 export class ModelCluster {

@@ -8,15 +8,15 @@ import {
   loadArchive,
   withKeys,
   type Timeline,
-} from '../../../../node/src/backup/index.ts';
+} from '../../../../node/src/operations/backup/index.ts';
 import {
   findRestorePoint,
   scopeOf,
   withStateAt,
   type RestorePoint,
-} from '../../../../node/src/recovery/index.ts';
-import { messageOf } from '../../../../node/src/base/index.ts';
-import type { PointChoice } from '../../../../node/src/recovery/point-in-time/restore-point.ts';
+} from '../../../../node/src/operations/recovery/index.ts';
+import { messageOf } from '../../../../node/src/foundation/base/index.ts';
+import type { PointChoice } from '../../../../node/src/operations/recovery/point-in-time/restore-point.ts';
 import { stateOf, type State } from './model.ts';
 import type { Site } from './site.ts';
 

@@ -1,7 +1,7 @@
 // What a cluster held at each moment, computed without the store.
-import type { Replay } from '../../../../node/src/member-data/index.ts';
-import { valuesOf } from '../../../../node/src/recovery/testing/archived-cluster.ts';
-import type { InternalRaftRequest } from '../../../../node/src/wire/gen/raft-internal.ts';
+import type { Replay } from '../../../../node/src/store/member-data/index.ts';
+import { valuesOf } from '../../../../node/src/operations/recovery/testing/archived-cluster.ts';
+import type { InternalRaftRequest } from '../../../../node/src/foundation/wire/gen/raft-internal.ts';
 import {
   Compare,
   CompareTarget,
@@ -9,7 +9,7 @@ import {
   PutRequest,
   RequestOp,
   TxnRequest,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../../world/random.ts';
 
 /** The leader writes a timestamp this soon after a write. */

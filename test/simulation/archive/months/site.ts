@@ -2,16 +2,16 @@
 // clock.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Archiver } from '../../../../node/src/backup/archive/archiver.ts';
-import { ClusterSource } from '../../../../node/src/backup/archive/source.ts';
-import type { Listing } from '../../../../node/src/backup/destinations/destination.ts';
-import { BackupError, type SealingKey } from '../../../../node/src/backup/index.ts';
-import type { RestorePoint } from '../../../../node/src/recovery/index.ts';
-import { restoreNew } from '../../../../node/src/recovery/new-cluster/data-dirs.ts';
-import { withTemporaryDirectory } from '../../../../node/src/platform/temporary-directory.ts';
-import { MemoryDestination } from '../../../../node/src/backup/testing/memory-destination.ts';
-import { formatId, pause } from '../../../../node/src/base/index.ts';
-import { MemoryDisk } from '../../../../node/src/base/testing/memory-disk.ts';
+import { Archiver } from '../../../../node/src/operations/backup/archive/archiver.ts';
+import { ClusterSource } from '../../../../node/src/operations/backup/archive/source.ts';
+import type { Listing } from '../../../../node/src/operations/backup/destinations/destination.ts';
+import { BackupError, type SealingKey } from '../../../../node/src/operations/backup/index.ts';
+import type { RestorePoint } from '../../../../node/src/operations/recovery/index.ts';
+import { restoreNew } from '../../../../node/src/operations/recovery/new-cluster/data-dirs.ts';
+import { withTemporaryDirectory } from '../../../../node/src/foundation/platform/temporary-directory.ts';
+import { MemoryDestination } from '../../../../node/src/operations/backup/testing/memory-destination.ts';
+import { formatId, pause } from '../../../../node/src/foundation/base/index.ts';
+import { MemoryDisk } from '../../../../node/src/foundation/base/testing/memory-disk.ts';
 import { MachineClock, ProcessClock } from '../../world/clock.ts';
 import { SimRandom } from '../../world/random.ts';
 import { Scheduler } from '../../world/scheduler.ts';

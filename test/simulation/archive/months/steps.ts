@@ -1,10 +1,10 @@
 // What operators and destinations do to an archive. After each step, the archiver is running and
 // has had its five minutes.
 import { expect } from 'vitest';
-import { sealingKey } from '../../../../node/src/backup/encryption.ts';
-import { coverageOf, isBackupError, loadArchive } from '../../../../node/src/backup/index.ts';
-import { verifyTimeline } from '../../../../node/src/recovery/index.ts';
-import { ArchiveReportRequest } from '../../../../node/src/wire/gen/archive.ts';
+import { sealingKey } from '../../../../node/src/operations/backup/encryption.ts';
+import { coverageOf, isBackupError, loadArchive } from '../../../../node/src/operations/backup/index.ts';
+import { verifyTimeline } from '../../../../node/src/operations/recovery/index.ts';
+import { ArchiveReportRequest } from '../../../../node/src/foundation/wire/gen/archive.ts';
 import { checkStatus, listedTimelines, pointFor } from './invariants.ts';
 import { DAY_MS, type Site } from './site.ts';
 

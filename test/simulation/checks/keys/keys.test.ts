@@ -8,7 +8,7 @@ import {
   ResponseOp,
   TxnResponse,
   type TxnRequest,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { OperationRecord } from '../observer.ts';
 import {
   bytes,

@@ -1,12 +1,12 @@
 // Checks each key's history for linearizability at the end of the run, ignoring revisions.
-import { latin1FromBytes } from '../../../../node/src/base/index.ts';
+import { latin1FromBytes } from '../../../../node/src/foundation/base/index.ts';
 import {
   KVService,
   type DeleteRangeRequest,
   type PutRequest,
   type RangeRequest,
   type TxnRequest,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { kvRequestOf } from '../responses/responses.ts';
 import type { CheckContext } from '../context.ts';
 import { checkLinearizable } from '../linearizability.ts';

@@ -1,6 +1,6 @@
 // Projects an operation onto one key, where its effect and result can be stated exactly.
-import { latin1FromBytes } from '../../../../node/src/base/index.ts';
-import type { KeyValue } from '../../../../node/src/wire/gen/kv.ts';
+import { latin1FromBytes } from '../../../../node/src/foundation/base/index.ts';
+import type { KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
 import {
   CompareResult,
   CompareTarget,
@@ -16,7 +16,7 @@ import {
   type ResponseOp,
   type TxnRequest,
   type TxnResponse,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { isSerializable } from '../responses/content.ts';
 import { isInRange, isSingleKey, keyRange } from '../model/key-store.ts';
 import type { OperationRecord } from '../observer.ts';

@@ -5,8 +5,8 @@ import {
   compareBytes,
   latin1FromBytes,
   type ErrorCode,
-} from '../../../../node/src/base/index.ts';
-import { KeyValue } from '../../../../node/src/wire/gen/kv.ts';
+} from '../../../../node/src/foundation/base/index.ts';
+import { KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
 import {
   CompareResult,
   CompareTarget,
@@ -22,7 +22,7 @@ import {
   type RangeResponse,
   type RequestOp,
   type TxnRequest,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { keyRange, type Change, type KeyStore } from './key-store.ts';
 import { respondToRange } from './range.ts';
 import { Workspace } from './workspace.ts';

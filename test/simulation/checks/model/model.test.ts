@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { latin1FromBytes } from '../../../../node/src/base/index.ts';
+import { latin1FromBytes } from '../../../../node/src/foundation/base/index.ts';
 import {
   AlarmAction,
   AlarmRequest,
@@ -12,7 +12,7 @@ import {
   RequestOp,
   SortOrder,
   SortTarget,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import {
   bytes,
   grant,

@@ -1,10 +1,10 @@
 // The reference state produced by the committed entries, which every member and every response must
 // match. It is written from etcd's documentation and sources, and shares no code with the modules
 // that it checks.
-import { latin1FromBytes, type ErrorCode } from '../../../../node/src/base/index.ts';
-import { decode, encode } from '../../../../node/src/wire/codec.ts';
-import { InternalRaftRequest } from '../../../../node/src/wire/gen/raft-internal.ts';
-import { EntryType, type Entry } from '../../../../node/src/wire/gen/raft.ts';
+import { latin1FromBytes, type ErrorCode } from '../../../../node/src/foundation/base/index.ts';
+import { decode, encode } from '../../../../node/src/foundation/wire/codec.ts';
+import { InternalRaftRequest } from '../../../../node/src/foundation/wire/gen/raft-internal.ts';
+import { EntryType, type Entry } from '../../../../node/src/foundation/wire/gen/raft.ts';
 import {
   AlarmAction,
   AlarmType,
@@ -15,7 +15,7 @@ import {
   PutRequest,
   TxnRequest,
   type AlarmRequest,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { execute, type Executed, type KvRequest, type Surroundings } from './execute.ts';
 import { deleteChange, KeyStore } from './key-store.ts';
 import { LeaseTable } from './lease-table.ts';

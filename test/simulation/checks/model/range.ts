@@ -1,13 +1,13 @@
 // The model's Range: filters, order, limit and count (rpc.proto: RangeRequest).
-import { compareBytes } from '../../../../node/src/base/index.ts';
-import { KeyValue } from '../../../../node/src/wire/gen/kv.ts';
+import { compareBytes } from '../../../../node/src/foundation/base/index.ts';
+import { KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
 import {
   RangeResponse,
   ResponseHeader,
   SortOrder,
   SortTarget,
   type RangeRequest,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { keyRange } from './key-store.ts';
 import type { Workspace } from './workspace.ts';
 

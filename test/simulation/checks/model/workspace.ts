@@ -1,6 +1,6 @@
 // A request's view of the keys: a past state plus its own changes.
-import { latin1FromBytes } from '../../../../node/src/base/index.ts';
-import type { KeyValue } from '../../../../node/src/wire/gen/kv.ts';
+import { latin1FromBytes } from '../../../../node/src/foundation/base/index.ts';
+import type { KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
 import {
   deleteChange,
   isInRange,

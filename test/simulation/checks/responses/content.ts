@@ -11,8 +11,8 @@ import type {
   RangeStreamResponse,
   TxnRequest,
   TxnResponse,
-} from '../../../../node/src/wire/gen/rpc.ts';
-import { RangeResponse as RangeCodec } from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
+import { RangeResponse as RangeCodec } from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { textOfDeleteRange, textOfKeyValue, textOfPut, textOfRange, textOfTxn } from '../text.ts';
 
 /** The request succeeded, so none of the conditions for rejecting it held. */

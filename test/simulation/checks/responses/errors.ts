@@ -1,5 +1,5 @@
 // Which errors a member may return, and which of them guarantee that nothing changed.
-import { latin1FromBytes, type ErrorCode } from '../../../../node/src/base/index.ts';
+import { latin1FromBytes, type ErrorCode } from '../../../../node/src/foundation/base/index.ts';
 import {
   CompactionRequest,
   HashKVRequest,
@@ -11,7 +11,7 @@ import {
   RangeRequest,
   TxnRequest,
   type RequestOp,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { Model } from '../model/model.ts';
 import type { OperationRecord } from '../observer.ts';
 import { isSerializable } from './content.ts';

@@ -13,7 +13,7 @@ import {
   SortOrder,
   SortTarget,
   TxnResponse,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { OperationRecord } from '../observer.ts';
 import {
   bytes,

@@ -1,8 +1,8 @@
 // Checks each response against the model and earlier observations: the request is in the log at the
 // reported revision, the content matches the model there, and it is no older than anything known
 // when it was requested.
-import { errorCodeFromText } from '../../../../node/src/base/index.ts';
-import { NOT_CONNECTED } from '../../../../node/src/base/resend.ts';
+import { errorCodeFromText } from '../../../../node/src/foundation/base/index.ts';
+import { NOT_CONNECTED } from '../../../../node/src/foundation/base/resend.ts';
 import {
   KVService,
   LeaseService,
@@ -18,7 +18,7 @@ import {
   type ResponseHeader,
   type TxnRequest,
   type TxnResponse,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { CheckContext } from '../context.ts';
 import type { KvRequest, KvResponse } from '../model/execute.ts';
 import {

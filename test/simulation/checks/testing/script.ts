@@ -5,11 +5,11 @@ import {
   errorCodeFromText,
   ERRORS,
   type ErrorCode,
-} from '../../../../node/src/base/index.ts';
-import { encode } from '../../../../node/src/wire/codec.ts';
-import { KeyValue } from '../../../../node/src/wire/gen/kv.ts';
-import { InternalRaftRequest, RequestHeader } from '../../../../node/src/wire/gen/raft-internal.ts';
-import { Entry } from '../../../../node/src/wire/gen/raft.ts';
+} from '../../../../node/src/foundation/base/index.ts';
+import { encode } from '../../../../node/src/foundation/wire/codec.ts';
+import { KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
+import { InternalRaftRequest, RequestHeader } from '../../../../node/src/foundation/wire/gen/raft-internal.ts';
+import { Entry } from '../../../../node/src/foundation/wire/gen/raft.ts';
 import {
   DeleteRangeRequest,
   KVService,
@@ -22,7 +22,7 @@ import {
   RequestOp,
   ResponseHeader,
   TxnRequest,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { CheckContext } from '../context.ts';
 import { Model } from '../model/model.ts';
 import type { OperationRecord, Outcome } from '../observer.ts';

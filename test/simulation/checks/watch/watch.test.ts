@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Event, EventType, KeyValue } from '../../../../node/src/wire/gen/kv.ts';
+import { Event, EventType, KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
 import {
   CompactionRequest,
   FilterType,
@@ -8,7 +8,7 @@ import {
   WatchProgressRequest,
   WatchRequest,
   WatchResponse,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { Floors } from '../responses/floors.ts';
 import type { WatchStreamRecord } from '../observer.ts';
 import { bytes, header, kv, putOp, remove, Script, txn } from '../testing/script.ts';

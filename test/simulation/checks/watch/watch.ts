@@ -1,10 +1,10 @@
 // Routes the responses of Watch calls to their watchers.
-import type { WatchId } from '../../../../node/src/base/index.ts';
+import type { WatchId } from '../../../../node/src/foundation/base/index.ts';
 import {
   WatchCreateRequest,
   type WatchRequest,
   type WatchResponse,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { Floor, Floors } from '../responses/floors.ts';
 import type { CheckContext } from '../context.ts';
 import type { Model } from '../model/model.ts';

@@ -1,13 +1,13 @@
 // Checks one watcher against the Watch API's guarantees
 // (https://etcd.io/docs/v3.6/learning/api_guarantees/#watch-apis): ordered, unique, reliable,
 // atomic, bookmarkable.
-import { latin1FromBytes } from '../../../../node/src/base/index.ts';
-import { Event, type KeyValue } from '../../../../node/src/wire/gen/kv.ts';
+import { latin1FromBytes } from '../../../../node/src/foundation/base/index.ts';
+import { Event, type KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
 import {
   FilterType,
   type WatchCreateRequest,
   type WatchResponse,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { keyRange, type Change } from '../model/key-store.ts';
 import type { Model } from '../model/model.ts';
 import { textOfKeyValue } from '../text.ts';

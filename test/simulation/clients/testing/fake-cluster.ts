@@ -9,10 +9,10 @@ import {
   watchService,
   type MemberApi,
   type Registration,
-} from '../../../../node/src/api/index.ts';
-import { FakeMember } from '../../../../node/src/api/testing/fake-member.ts';
-import { EtcdError, SILENT_LOGGER } from '../../../../node/src/base/index.ts';
-import { MaintenanceService, type SnapshotResponse } from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/store/api/index.ts';
+import { FakeMember } from '../../../../node/src/store/api/testing/fake-member.ts';
+import { EtcdError, SILENT_LOGGER } from '../../../../node/src/foundation/base/index.ts';
+import { MaintenanceService, type SnapshotResponse } from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { MachineClock, ProcessClock } from '../../world/clock.ts';
 import { Network } from '../../world/network.ts';
 import { SimRandom } from '../../world/random.ts';

@@ -1,8 +1,8 @@
 // State common to all generated clients: a network address, a random stream, a current member and
 // their observations. Clients share only the SharedView.
-import { GrpcStatus, type LeaseId } from '../../../../node/src/base/index.ts';
-import type { Method } from '../../../../node/src/wire/index.ts';
-import type { ResponseHeader } from '../../../../node/src/wire/gen/rpc.ts';
+import { GrpcStatus, type LeaseId } from '../../../../node/src/foundation/base/index.ts';
+import type { Method } from '../../../../node/src/foundation/wire/index.ts';
+import type { ResponseHeader } from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../../world/random.ts';
 import { CallError } from '../call-error.ts';
 import type { CallOptions, SimClient } from '../client.ts';

@@ -1,5 +1,5 @@
 // A client that compacts like kube-apiserver, but more often.
-import { KVService } from '../../../../node/src/wire/gen/rpc.ts';
+import { KVService } from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { CallError } from '../call-error.ts';
 import type { Actor } from './actor.ts';
 

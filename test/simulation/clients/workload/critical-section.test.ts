@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { bytesFromLatin1 } from '../../../../node/src/base/index.ts';
+import { bytesFromLatin1 } from '../../../../node/src/foundation/base/index.ts';
 import { fakeActor } from '../testing/fake-actor.ts';
 import { writeAsHolder } from './critical-section.ts';
 

@@ -1,12 +1,12 @@
 // The critical section of a lock holder or elected leader. It writes only if its key still exists,
 // and reads the first waiter in the same transaction. While its key exists, that must be itself.
-import { bytesFromLatin1, equalBytes, latin1FromBytes } from '../../../../node/src/base/index.ts';
+import { bytesFromLatin1, equalBytes, latin1FromBytes } from '../../../../node/src/foundation/base/index.ts';
 import {
   CompareResult,
   KVService,
   SortOrder,
   SortTarget,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { CallError } from '../call-error.ts';
 import type { Actor } from './actor.ts';
 import { prefixRange } from './key-space.ts';

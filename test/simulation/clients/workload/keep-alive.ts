@@ -1,11 +1,11 @@
 // Keeps a lease alive over a stream, reconnecting when it ends. Each message is recorded as an
 // operation.
-import type { LeaseId, Timer } from '../../../../node/src/base/index.ts';
+import type { LeaseId, Timer } from '../../../../node/src/foundation/base/index.ts';
 import {
   LeaseKeepAliveRequest,
   LeaseService,
   type LeaseKeepAliveResponse,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { OperationRecord } from '../../checks/observer.ts';
 import { CallError } from '../call-error.ts';
 import type { SimStream } from '../stream.ts';

@@ -1,12 +1,12 @@
 // A client that puts, reads and deletes with all the options of the KV service.
-import { concatBytes } from '../../../../node/src/base/index.ts';
+import { concatBytes } from '../../../../node/src/foundation/base/index.ts';
 import {
   KVService,
   RangeRequest,
   SortOrder,
   SortTarget,
   type PutRequest,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../../world/random.ts';
 import { CallError } from '../call-error.ts';
 import type { Actor } from './actor.ts';

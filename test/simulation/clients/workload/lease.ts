@@ -1,7 +1,7 @@
 // A lease client: grants a lease, attaches keys, renews it for a while, then revokes it or lets it
 // expire.
-import { bytesFromLatin1, type LeaseId } from '../../../../node/src/base/index.ts';
-import { KVService, LeaseService } from '../../../../node/src/wire/gen/rpc.ts';
+import { bytesFromLatin1, type LeaseId } from '../../../../node/src/foundation/base/index.ts';
+import { KVService, LeaseService } from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { CallError } from '../call-error.ts';
 import type { Actor } from './actor.ts';
 import { KeepAlive } from './keep-alive.ts';

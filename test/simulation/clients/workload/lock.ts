@@ -1,9 +1,9 @@
 // A lock and election client: grants a lease, waits for the lock, acts while holding it, then
 // releases it.
-import { bytesFromLatin1, type LeaseId } from '../../../../node/src/base/index.ts';
-import { LeaseService } from '../../../../node/src/wire/gen/rpc.ts';
-import { ElectionService, type LeaderKey } from '../../../../node/src/wire/gen/v3election.ts';
-import { LockService } from '../../../../node/src/wire/gen/v3lock.ts';
+import { bytesFromLatin1, type LeaseId } from '../../../../node/src/foundation/base/index.ts';
+import { LeaseService } from '../../../../node/src/foundation/wire/gen/rpc.ts';
+import { ElectionService, type LeaderKey } from '../../../../node/src/foundation/wire/gen/v3election.ts';
+import { LockService } from '../../../../node/src/foundation/wire/gen/v3lock.ts';
 import { CallError } from '../call-error.ts';
 import type { Actor } from './actor.ts';
 import { writeAsHolder } from './critical-section.ts';

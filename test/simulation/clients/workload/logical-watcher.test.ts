@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Event, KeyValue } from '../../../../node/src/wire/gen/kv.ts';
-import { ResponseHeader, WatchResponse } from '../../../../node/src/wire/gen/rpc.ts';
+import { Event, KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
+import { ResponseHeader, WatchResponse } from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { fakeActor } from '../testing/fake-actor.ts';
 import { LogicalWatcher } from './logical-watcher.ts';
 

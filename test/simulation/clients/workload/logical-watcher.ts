@@ -1,10 +1,10 @@
 // A watcher that outlives its streams and tracks where to resume.
-import { latin1FromBytes, type WatchId } from '../../../../node/src/base/index.ts';
+import { latin1FromBytes, type WatchId } from '../../../../node/src/foundation/base/index.ts';
 import {
   FilterType,
   WatchCreateRequest,
   type WatchResponse,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { Actor } from './actor.ts';
 import { prefixRange } from './key-space.ts';
 

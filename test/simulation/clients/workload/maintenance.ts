@@ -5,7 +5,7 @@ import {
   AlarmType,
   ClusterService,
   MaintenanceService,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { CallError } from '../call-error.ts';
 import { contentOf } from '../snapshot.ts';
 import type { Actor } from './actor.ts';

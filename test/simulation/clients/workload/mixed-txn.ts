@@ -1,13 +1,13 @@
 // Generates random transactions of every shape.
-import { bytesFromLatin1 } from '../../../../node/src/base/index.ts';
-import type { KeyValue } from '../../../../node/src/wire/gen/kv.ts';
+import { bytesFromLatin1 } from '../../../../node/src/foundation/base/index.ts';
+import type { KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
 import {
   Compare,
   CompareResult,
   CompareTarget,
   RequestOp,
   TxnRequest,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { Actor } from './actor.ts';
 import { oneKey } from './key-space.ts';
 import { rangeRequest } from './kv.ts';

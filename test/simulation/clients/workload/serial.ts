@@ -1,5 +1,5 @@
 // A client that makes serializable reads from its current member.
-import { KVService, RequestOp } from '../../../../node/src/wire/gen/rpc.ts';
+import { KVService, RequestOp } from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { Actor } from './actor.ts';
 import { rangeRequest } from './kv.ts';
 

@@ -1,5 +1,5 @@
 // Building blocks for transactions.
-import { bytesFromLatin1, type LeaseId, type KeyRange } from '../../../../node/src/base/index.ts';
+import { bytesFromLatin1, type LeaseId, type KeyRange } from '../../../../node/src/foundation/base/index.ts';
 import {
   Compare,
   CompareResult,
@@ -8,7 +8,7 @@ import {
   PutRequest,
   RangeRequest,
   RequestOp,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 
 export function putOp(key: string, value: Uint8Array, lease: LeaseId = 0n): RequestOp {
   return RequestOp.create({

@@ -1,10 +1,10 @@
 // One Watch call and its watchers. Every request and response is reported to the checkers.
-import type { WatchId } from '../../../../node/src/base/index.ts';
+import type { WatchId } from '../../../../node/src/foundation/base/index.ts';
 import {
   WatchRequest,
   WatchService,
   type WatchResponse,
-} from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { WatchStreamRecord } from '../../checks/observer.ts';
 import { REDIRECTED } from '../client.ts';
 import type { SimStream } from '../stream.ts';

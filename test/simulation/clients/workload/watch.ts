@@ -1,7 +1,7 @@
 // A watch client with several watchers on one stream, which it occasionally breaks and resumes on
 // another member. Some clients read slowly. After the clients stop, it continues until it has
 // caught up.
-import type { Timer } from '../../../../node/src/base/index.ts';
+import type { Timer } from '../../../../node/src/foundation/base/index.ts';
 import type { Actor } from './actor.ts';
 import { LogicalWatcher } from './logical-watcher.ts';
 import { WatchSession } from './watch-session.ts';

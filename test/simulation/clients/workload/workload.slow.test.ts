@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ClientObserver, OperationRecord, WatchStreamRecord } from '../../checks/observer.ts';
-import type { WatchResponse } from '../../../../node/src/wire/gen/rpc.ts';
+import type { WatchResponse } from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { SimRandom } from '../../world/random.ts';
 import type { ClientCounts } from '../../scenario.ts';
 import { methodName } from '../describe.ts';

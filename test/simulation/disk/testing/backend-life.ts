@@ -7,8 +7,8 @@ import {
   bytesFromLatin1,
   latin1FromBytes,
   type World,
-} from '../../../../node/src/base/index.ts';
-import { Backend, checkFile } from '../../../../node/src/storage/index.ts';
+} from '../../../../node/src/foundation/base/index.ts';
+import { Backend, checkFile } from '../../../../node/src/store/storage/index.ts';
 import type { SimRandom } from '../../world/random.ts';
 import type { Workload } from './crash-everywhere.ts';
 

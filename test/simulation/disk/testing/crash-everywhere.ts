@@ -1,6 +1,6 @@
 // Runs a workload repeatedly, crashing at each disk operation and checking every way the disk may
 // survive. Then repeats with a second crash during recovery.
-import { assert, type Disk, type World } from '../../../../node/src/base/index.ts';
+import { assert, type Disk, type World } from '../../../../node/src/foundation/base/index.ts';
 import { MachineClock, ProcessClock } from '../../world/clock.ts';
 import type { CrashMoment, DiskImage, DiskRates } from '../sim-disk.ts';
 import { DiskWorld } from './disk-world.ts';

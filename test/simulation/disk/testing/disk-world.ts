@@ -1,5 +1,5 @@
 // A disk with its own scheduler, for tests.
-import type { Disk } from '../../../../node/src/base/index.ts';
+import type { Disk } from '../../../../node/src/foundation/base/index.ts';
 import { Scheduler } from '../../world/scheduler.ts';
 import { SimRandom } from '../../world/random.ts';
 import { Trace } from '../../world/trace.ts';

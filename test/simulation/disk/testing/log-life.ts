@@ -1,14 +1,14 @@
 // A workload that exercises the whole WAL: group commits, unsynced saves, overwritten entries,
 // segment rotation, snapshots, purging and reopening.
-import { SILENT_LOGGER, assert, type World } from '../../../../node/src/base/index.ts';
+import { SILENT_LOGGER, assert, type World } from '../../../../node/src/foundation/base/index.ts';
 import {
   SnapshotFiles,
   Wal,
   purgeFiles,
   readValidSnapshots,
-} from '../../../../node/src/storage/index.ts';
-import { loadSnapshot } from '../../../../node/src/storage/snapshot/testing/load.ts';
-import { ConfState, Entry, Snapshot, type HardState } from '../../../../node/src/wire/gen/raft.ts';
+} from '../../../../node/src/store/storage/index.ts';
+import { loadSnapshot } from '../../../../node/src/store/storage/snapshot/testing/load.ts';
+import { ConfState, Entry, Snapshot, type HardState } from '../../../../node/src/foundation/wire/gen/raft.ts';
 import type { SimRandom } from '../../world/random.ts';
 import type { Workload } from './crash-everywhere.ts';
 

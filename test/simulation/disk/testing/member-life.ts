@@ -6,17 +6,17 @@ import {
   textFromUtf8,
   utf8FromText,
   type World,
-} from '../../../../node/src/base/index.ts';
-import { checkFile, purgeFiles } from '../../../../node/src/storage/index.ts';
-import { dataPaths } from '../../../../node/src/server-flags/index.ts';
-import { CompactionRequest, PutRequest } from '../../../../node/src/wire/gen/rpc.ts';
+} from '../../../../node/src/foundation/base/index.ts';
+import { checkFile, purgeFiles } from '../../../../node/src/store/storage/index.ts';
+import { dataPaths } from '../../../../node/src/store/server-flags/index.ts';
+import { CompactionRequest, PutRequest } from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../../world/random.ts';
 import type { Workload } from './crash-everywhere.ts';
 import {
   DATA_DIR,
   startLoneMember,
   type LoneMember,
-} from '../../../../node/src/testing/lone-member.ts';
+} from '../../../../node/src/tools/testing/lone-member.ts';
 
 const PATHS = dataPaths({ dataDir: DATA_DIR, walDir: '' });
 

@@ -1,4 +1,0 @@
-import { BINNACLE_VERSION } from '../server-flags/version.ts';
-
-/** The kit's version, which is also the default image tag. */
-export const VERSION = BINNACLE_VERSION;
