@@ -87,7 +87,7 @@ test('a member and its threads load only the code that they run', () => {
     // esbuild does not warn of.
     expect(text).not.toMatch(/^export default require_/m);
     // The image has neither the local supervisor nor the kubectl plugin.
-    expect(text).not.toMatch(/^\/\/ node\/src\/(local|kubectl)\//m);
+    expect(text).not.toMatch(/^\/\/ node\/src\/tools\/(local|kubectl)\//m);
   }
 });
 
@@ -101,7 +101,7 @@ const withImports = (name: string, found = new Set<string>()): Set<string> => {
 
 test('a member loads neither zod nor the parsers of schedules and archives', () => {
   const MEMBER =
-    /^\/\/ node\/src\/(cli\/server-command|server\/start-member|pod\/pod-member)\.ts$/m;
+    /^\/\/ node\/src\/\w+\/(cli\/server-command|server\/start-member|pod\/pod-member)\.ts$/m;
   const entries = [...texts.keys()].filter((name) => MEMBER.test(texts.get(name)!));
   expect(entries).not.toEqual([]);
   const loaded = [PROGRAM, ...entries].flatMap((name) => [...withImports(name)]);
@@ -111,7 +111,7 @@ test('a member loads neither zod nor the parsers of schedules and archives', () 
 
 test('the SDK of a cloud is loaded only when its destination is opened', () => {
   const SDK = /^\/\/ node_modules\/(@aws-sdk|@azure|@google-cloud|google-auth-library)\//m;
-  const ENTRY = /^\/\/ node\/src\/backup\/destinations\/(s3|azure|gcs)\.ts$/m;
+  const ENTRY = /^\/\/ node\/src\/operations\/backup\/destinations\/(s3|azure|gcs)\.ts$/m;
   const OWN = /^\/\/ node\/src\//m;
   const loaders = [...texts.keys()]
     .filter((name) => name.endsWith('.mjs') && OWN.test(texts.get(name)!))
@@ -169,7 +169,7 @@ test('ctl saves its compiled code after a run that connects, and replaces a dama
 });
 
 test('util loads neither zod nor grpc-js to start', () => {
-  const UTIL = /^\/\/ node\/src\/cli\/util(\/snapshot-status|\/hash-kv)?\.ts$/m;
+  const UTIL = /^\/\/ node\/src\/tools\/cli\/util(\/snapshot-status|\/hash-kv)?\.ts$/m;
   const entries = [...texts.keys()].filter((name) => UTIL.test(texts.get(name)!));
   expect(entries).toHaveLength(3);
   const loaded = entries.flatMap((name) => [...withImports(name)]);

@@ -31,7 +31,7 @@ const shown = new Set(
   fs
     .readdirSync(at('../../node/src'), { recursive: true, encoding: 'utf8' })
     .filter((path) =>
-      /^(server|integrity|pod|policy|diagnostics|tls|standby)\/.*(?<!\.test)\.ts$/.test(path),
+      /^\w+\/(server|integrity|pod|accounting|telemetry|tls)\/.*(?<!\.test)\.ts$/.test(path),
     )
     .flatMap((path) => text(`../../node/src/${path}`).match(/'(etcd|binnacle|grpc)_\w+'/g) ?? [])
     .map((name) => name.slice(1, -1)),

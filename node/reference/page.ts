@@ -20,7 +20,7 @@ strings or bytes, revisions are numbers, and IDs are bigints. Every call accepts
 [EtcdError](#etcderror), whose \`code\` is listed under [Errors](#errors), or with a [StatusError](#statuserror).
 `;
 
-const MODULES = ['client', 'testing'];
+const MODULES = ['foundation/client', 'tools/testing'];
 
 const OPTIONS = {
   entryPoints: MODULES.map((name) => join(PROJECT, `node/src/${name}/index.ts`)),

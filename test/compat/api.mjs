@@ -17,7 +17,7 @@ const ENTRIES = {
   client: entry('node', ({ exports }) => exports['./client']),
   components: entry('infra', ({ types }) => types),
 };
-if (fs.existsSync(join(checkout, 'node/src/testing/index.ts')))
+if (JSON.parse(fs.readFileSync(join(checkout, 'node/package.json'), 'utf8')).exports['./testing'])
   ENTRIES.testing = entry('node', ({ exports }) => exports['./testing']);
 const program = ts.createProgram(Object.values(ENTRIES), {
   target: ts.ScriptTarget.ESNext,

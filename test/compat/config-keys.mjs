@@ -28,9 +28,9 @@ function walk(path, schema = {}) {
     walk(path, each);
 }
 walk('chart', JSON.parse(fs.readFileSync(`${checkout}/helm/binnacle/values.schema.json`, 'utf8')));
-const { clusterShape } = await import(
-  pathToFileURL(`${checkout}/node/src/cluster-config/shape.ts`)
-);
+// Its directory differs between releases.
+const [shapeFile] = fs.globSync('node/src/**/cluster-config/shape.ts', { cwd: checkout });
+const { clusterShape } = await import(pathToFileURL(`${checkout}/${shapeFile}`));
 walk(
   'cluster.yaml',
   require('zod').z.toJSONSchema(clusterShape, { io: 'input', unrepresentable: 'any' }),

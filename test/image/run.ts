@@ -181,7 +181,7 @@ async function testMember(image: Image, volume: string): Promise<void> {
     // An idle member has nothing to show.
     while (!isDone) await call('kv/range', { key: btoa('here') });
     const profile = gunzipSync(await (await asked).arrayBuffer()).toString('latin1');
-    assert.ok(/node\/src\/rpc\/[\w/-]+\.ts/.test(profile), 'none of our sources is in it');
+    assert.ok(/node\/src\/store\/rpc\/[\w/-]+\.ts/.test(profile), 'none of our sources is in it');
   });
   await report.test('a backup is verified in a member of its own', async () => {
     const command = ['binnacle', 'backup', 'run', '/var/lib/binnacle/backups'];

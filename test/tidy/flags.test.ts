@@ -10,7 +10,7 @@ test('every configuration field is used', () => {
   const readers = sources.filter(
     (path) =>
       path.startsWith('node/src/') &&
-      !/src\/server-flags\/|\/testing\//.test(path) &&
+      !/store\/server-flags\/|\/testing\//.test(path) &&
       !isTest(path),
   );
   const text = readers.map(textOf).join('\n');
@@ -19,7 +19,7 @@ test('every configuration field is used', () => {
 
 test('every unused flag is documented as having no effect', () => {
   const isReader = (path: string) =>
-    /^node\/src\/(server-flags|server|cli)\//.test(path) &&
+    /^node\/src\/\w+\/(server-flags|server|cli)\//.test(path) &&
     !isTest(path) &&
     !/\/((\w+-)?flag-specs|config-file)\.ts$/.test(path);
   const code = sources.filter(isReader).map(textOf).join();

@@ -2,8 +2,8 @@
 // tsconfig references; this checks those references, the tests and the other directories.
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
-import ts from 'typescript';
 import { ENTRIES } from './entry-points.ts';
+import { moduleOf, modules, referencesOf } from './modules.ts';
 import {
   importsOf,
   isTest,
@@ -36,16 +36,16 @@ const MODULES: Record<string, readonly string[]> = {
   'server-flags': ['base', 'platform'],
   kubeadm: ['base', 'platform', 'server-flags'],
   tls: ['base', 'wire', 'platform', 'rpc', 'peer', 'server-flags', 'pki'],
-  diagnostics: ['base', 'wire', 'apply', 'api', 'rpc', 'peer', 'platform', 'server-flags'],
-  policy: [...DATA, 'api', 'rpc', 'peer', 'platform', 'server-flags', 'diagnostics'],
-  integrity: [...DATA, 'raft', 'peer', 'server-flags', 'diagnostics'],
-  server: [...SERVER, 'server-flags', 'tls', 'diagnostics', 'policy', 'integrity', 'member-data'],
+  telemetry: ['base', 'wire', 'apply', 'api', 'rpc', 'peer', 'platform', 'server-flags'],
+  accounting: [...DATA, 'api', 'rpc', 'peer', 'platform', 'server-flags', 'telemetry'],
+  integrity: [...DATA, 'raft', 'peer', 'server-flags', 'telemetry'],
+  server: [...SERVER, 'server-flags', 'tls', 'telemetry', 'accounting', 'integrity', 'member-data'],
   pod: [
     ...SERVER,
     'server',
     'kubernetes',
     'standby-state',
-    'diagnostics',
+    'telemetry',
     'integrity',
     'member-data',
     'server-flags',
@@ -189,7 +189,7 @@ const MODULES: Record<string, readonly string[]> = {
     ...SERVER,
     ...[
       'server-flags',
-      'policy',
+      'accounting',
       'server',
       'pod',
       'client',
@@ -231,7 +231,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'backup',
     'recovery',
     'server',
-    'policy',
+    'accounting',
     'client',
     'base',
     'wire',
@@ -345,7 +345,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'terminal',
     'base',
     'wire',
-    'policy',
+    'accounting',
     'server',
     'pod',
     'server-flags',
@@ -354,10 +354,10 @@ const DIRECTORIES: Record<string, readonly string[]> = {
 };
 
 /** For all tests. */
-const TEST_HELPERS = /^(node\/src\/platform\/testing|test\/support)\//;
+const TEST_HELPERS = /^(node\/src\/foundation\/platform\/testing|test\/support)\//;
 
 function placeOf(path: string): string {
-  const module = /^node\/src\/([^/]+)\//.exec(path)?.[1];
+  const module = moduleOf(path)?.name;
   if (module !== undefined) return module;
   return (
     /^(test\/[^/]+|node\/(?:proto|reference)|infra|images\/npm|images)\//.exec(path)?.[1] ?? '.'
@@ -372,11 +372,8 @@ test('every source directory has an import rule', () => {
 });
 
 test.each(Object.keys(MODULES))('%s references only the modules that it may import', (module) => {
-  const path = `node/src/${module}/tsconfig.json`;
-  const { config } = ts.parseConfigFileTextToJson(path, textOf(path)) as {
-    config: { references: { path: string }[] };
-  };
-  const listed = config.references.map((reference) => reference.path.replace('../', ''));
+  const path = `${modules.find(({ name }) => name === module)?.directory}/tsconfig.json`;
+  const listed = referencesOf(path).map((reference) => posix.basename(reference));
   expect(MODULES[module]).toEqual(expect.arrayContaining(listed));
 });
 
@@ -461,7 +458,10 @@ test('there are no import cycles', () => {
 /** Files that are part of a cycle of type imports by design, and the reason. */
 const MUTUAL_TYPES = new Map([
   ['node/src/foundation/client/client.ts', 'Client.session() and Session.client are both public'],
-  ['node/src/store/rpc/h2/connection.ts', 'a connection and its streams call each other for each frame'],
+  [
+    'node/src/store/rpc/h2/connection.ts',
+    'a connection and its streams call each other for each frame',
+  ],
 ]);
 
 test('product code has no cycles of type imports either', () => {

@@ -13,7 +13,7 @@ test('the metrics reference is current: npm run generate', async ({ skip }) => {
 
 test('it lists every metric that the server and the pod name in their sources', () => {
   const names = sources
-    .filter((path) => /^node\/src\/(server|pod)\//.test(path) && !isTest(path))
+    .filter((path) => /^node\/src\/\w+\/(server|pod)\//.test(path) && !isTest(path))
     .flatMap((path) => textOf(path).match(/(?<=')(binnacle|etcd|grpc_server)_\w+(?=')/g) ?? []);
   expect(names).toContain('binnacle_wanted_members');
   expect(names.filter((name) => !page.includes(`| \`${name}\` |`))).toEqual([]);

@@ -27,7 +27,7 @@ test('no other source file spells the path of a route', () => {
     (path) => !shared.includes(path),
   );
   const found = sources
-    .filter((file) => /^node\/src\/(?!wire\/)/.test(file))
+    .filter((file) => /^node\/src\/(?!foundation\/wire\/)/.test(file))
     .filter((file) => !isTest(file) && !file.includes('/testing/'))
     .flatMap((file) =>
       paths.filter((path) => textOf(file).includes(`'${path}'`)).map((path) => `${file}: ${path}`),
