@@ -7,3 +7,4 @@ export type { LeafUsage, WantedLeaf } from './leaf.ts';
 export { issueLink } from './link.ts';
 export { bundleOf, caIdOf, certificatesOf, fingerprintOf } from './pem.ts';
 export type { Pair } from './pem.ts';
+export { ensureSelfSigned } from './self-signed.ts';

@@ -1,7 +1,7 @@
 // Measures how large a compressed backup will be, by compressing a copy that is thrown away. An
 // estimate from earlier backups would be wrong as soon as the data compresses differently.
 import { messageOf } from '../../foundation/base/index.ts';
-import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
+import { openClient, type ClusterAccess } from '../cluster-access/index.ts';
 import { compress } from './compression.ts';
 import { BackupError } from './errors.ts';
 import { pinnedSnapshot } from './snapshot-stream.ts';

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { GrpcStatus, formatId, isEtcdError } from '../../foundation/base/index.ts';
 import { statusOf } from '../../foundation/client/errors.ts';
 import type { Client } from '../../foundation/client/index.ts';
-import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
+import { openClient, type ClusterAccess } from '../cluster-access/index.ts';
 import type { OriginResponse } from '../../foundation/wire/gen/archive.ts';
 import { isInDrill, provenanceOf } from './archive/promotions.ts';
 import { loadArchive } from './archive/catalog.ts';

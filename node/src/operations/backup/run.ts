@@ -1,7 +1,7 @@
 // `binnacle backup run`, the command for scheduled backups: saves, verifies, prunes, and records
 // the outcome, including failures.
 import { messageOf } from '../../foundation/base/index.ts';
-import type { ClusterAccess } from '../cluster-access/access.ts';
+import type { ClusterAccess } from '../cluster-access/index.ts';
 import { loadCatalog, loadCatalogIfAllowed } from './catalog.ts';
 import { compressedBytesOfCluster } from './compressed-size.ts';
 import { copyDelay } from './copy-backoff.ts';

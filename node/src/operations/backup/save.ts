@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, messageOf } from '../../foundation/base/index.ts';
 import type { Client } from '../../foundation/client/index.ts';
-import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
+import { openClient, type ClusterAccess } from '../cluster-access/index.ts';
 import { DigestedStream } from '../../foundation/platform/index.ts';
 import { renewMarkers } from './bootstrap-markers.ts';
 import { loadCatalogIfAllowed, type Catalog } from './catalog.ts';

@@ -1,7 +1,7 @@
 // Selects the member to take a snapshot from, and fingerprints its content.
 import { formatId, messageOf } from '../../foundation/base/index.ts';
 import type { Client, StatusResult } from '../../foundation/client/index.ts';
-import type { ClusterAccess } from '../cluster-access/access.ts';
+import type { ClusterAccess } from '../cluster-access/index.ts';
 import { BackupError } from './errors.ts';
 import type { ContentMark } from './manifest.ts';
 import { isStalled } from './stalled-source.ts';

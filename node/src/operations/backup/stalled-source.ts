@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readMetrics } from '../../foundation/client/member-pages.ts';
 import { isStalledIn } from '../../foundation/client/metrics-text.ts';
-import type { ClusterAccess } from '../cluster-access/access.ts';
+import type { ClusterAccess } from '../cluster-access/index.ts';
 
 const REQUEST_TIMEOUT_MS = 2_000;
 const POLL_INTERVAL_MS = 2_000;

@@ -13,7 +13,7 @@ import { prolongLeases } from '../../store/lease/index.ts';
 import { createLogger, realWorld } from '../../foundation/platform/index.ts';
 import { OverlayDisk } from '../../foundation/platform/overlay-disk.ts';
 import { TEMPORARY_MEMBER_VARIABLE } from '../../foundation/platform/process/owner.ts';
-import { ensureSelfSigned } from '../../foundation/pki/self-signed.ts';
+import { ensureSelfSigned } from '../../foundation/pki/index.ts';
 import {
   SnapshotError,
   placeSnapshot,

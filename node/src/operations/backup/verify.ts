@@ -2,7 +2,7 @@
 // the source's.
 import { formatId, messageOf } from '../../foundation/base/index.ts';
 import { isEtcdError } from '../../foundation/client/index.ts';
-import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
+import { openClient, type ClusterAccess } from '../cluster-access/index.ts';
 import { updateManifest } from './manifest-store.ts';
 import type { Destination } from './destinations/destination.ts';
 import type { SealingKey } from './encryption.ts';

@@ -3,7 +3,7 @@ import { statfs } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sizeText } from '../../foundation/base/humanize.ts';
 import { codeOf } from '../../foundation/base/index.ts';
-import type { ClusterAccess } from '../cluster-access/access.ts';
+import type { ClusterAccess } from '../cluster-access/index.ts';
 import { loadCatalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
 import { DirectoryDestination } from './destinations/directory.ts';

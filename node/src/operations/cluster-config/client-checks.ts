@@ -1,11 +1,5 @@
 // Checks of `clients` that span several keys. The chart repeats them in _client-checks.tpl.
-import {
-  issuedSecretName,
-  reissuedSecretName,
-  SECRET_ITEMS,
-  type KitClient,
-  type KitPermission,
-} from '../kubernetes/kit-clients.ts';
+import { SECRET_ITEMS, issuedSecretName, reissuedSecretName, type KitClient, type KitPermission } from '../kubernetes/index.ts';
 import { when, type KeyProblem } from './backup-checks.ts';
 import { providedSecrets } from './provided-secrets.ts';
 import type { ClusterConfig } from './shape.ts';

@@ -1,6 +1,6 @@
 // Applications that get their own credentials, permissions and limits.
 import { z } from 'zod';
-import { ACCESSES, type KitClient } from '../kubernetes/kit-clients.ts';
+import { ACCESSES, type KitClient } from '../kubernetes/index.ts';
 import {
   choice,
   flag,

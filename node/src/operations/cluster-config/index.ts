@@ -54,3 +54,17 @@ export function checkKubernetesConfig(
 export function checkConfig(value: unknown): z.ZodSafeParseResult<ClusterConfig> {
   return clusterSchema.safeParse(withoutNulls(value ?? {}));
 }
+export { CLUSTER_TEMPLATE, ConfigFileError, keysForKubernetes, lineOfKey, parseClusterConfig, positionOf } from './file.ts';
+export { parseKitFile, readKitFile } from './kit-reader.ts';
+export { hasClients, kitClientsOf } from './clients.ts';
+export { destinationOf, type DestinationConfig } from './destination.ts';
+export { defaultKitFile } from './kit-file.ts';
+export { when, type KeyProblem } from './backup-checks.ts';
+export { memberResources, resourcesOf } from './sizing.ts';
+export { standbySourceOf } from './standby-source.ts';
+export { clientWarnings } from './client-checks.ts';
+export { localEffectOf } from './local-keys.ts';
+export { noEffectWarnings, valueAt } from './no-effect.ts';
+export { OWN_FLAGS, OWN_PREFIXES } from './checks.ts';
+export { VALUE_TARGETS, isBitnamiValue } from './other-charts.ts';
+export { autoMemory } from './quantity.ts';

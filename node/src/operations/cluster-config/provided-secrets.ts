@@ -1,5 +1,5 @@
 // The user's own TLS Secrets, as tls.provided names them.
-import { USUAL_TLS_KEYS as USUAL, type TlsKeys } from '../kubernetes/tls-keys.ts';
+import { USUAL_TLS_KEYS as USUAL, type TlsKeys } from '../kubernetes/index.ts';
 import type { ClusterConfig } from './shape.ts';
 
 type Provided = ClusterConfig['tls']['provided'];

@@ -1,6 +1,6 @@
 // Schemas for resource quantities, volume sizes and the database quota.
 import { z } from 'zod';
-import { parseQuantity, QUANTITY } from '../kubernetes/quantity.ts';
+import { QUANTITY, parseQuantity } from '../kubernetes/index.ts';
 import { pattern, patternOrEmpty, text } from './fields.ts';
 
 const QUOTA = /^(\d+(?:\.\d+)?) ?(MiB|GiB|MB|GB|Mi|Gi)$/;

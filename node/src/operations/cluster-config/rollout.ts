@@ -1,10 +1,7 @@
 // Settings for rolling updates. They are annotations of the StatefulSet, so they change together
 // with the pod template, and restart no member.
 import { MAX_MEMBERS } from '../kubernetes/addresses.ts';
-import {
-  DEFAULT_PROOF_SECONDS,
-  DEFAULT_START_TIMEOUT_SECONDS,
-} from '../kubernetes/rollout-fields.ts';
+import { DEFAULT_PROOF_SECONDS, DEFAULT_START_TIMEOUT_SECONDS } from '../kubernetes/index.ts';
 import { section, wholeNumber } from './fields.ts';
 
 const DAY_SECONDS = 86_400;

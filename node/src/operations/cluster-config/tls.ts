@@ -1,6 +1,6 @@
 // TLS mode and certificate settings.
 import { z } from 'zod';
-import { USUAL_TLS_KEYS } from '../kubernetes/tls-keys.ts';
+import { USUAL_TLS_KEYS } from '../kubernetes/index.ts';
 import { schedule } from './cron.ts';
 import {
   choice,

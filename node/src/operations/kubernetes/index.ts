@@ -33,3 +33,4 @@ export * from './volume-marks.ts';
 export * from './volume-placement.ts';
 export * from './generations.ts';
 export { USUAL_TLS_KEYS, type TlsKeys } from './tls-keys.ts';
+export { QUANTITY } from './quantity.ts';

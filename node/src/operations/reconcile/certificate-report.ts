@@ -2,11 +2,8 @@
 import type { X509Certificate } from 'node:crypto';
 import type { KitFile } from '../cluster-config/index.ts';
 import { endMs, expiresSoon, firstToExpire } from '../../foundation/platform/x509/path.ts';
-import { caName } from '../rotation/certificates.ts';
-import { neededFor } from '../rotation/checks.ts';
-import type { Remark } from '../rotation/issuers/remark.ts';
+import { caName, neededFor, type Observed, type Remark } from '../rotation/index.ts';
 import { ROLES } from '../rotation/names.ts';
-import type { Observed } from '../rotation/step.ts';
 import { degraded, upToDate, type Outcome } from './task.ts';
 
 const MINUTE_MS = 60_000;

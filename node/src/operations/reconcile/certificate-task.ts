@@ -1,22 +1,15 @@
 // The task for certificates and the TLS policy: observe, plan, check the gate, and act.
 import type { KitFile } from '../cluster-config/index.ts';
-import { act } from '../rotation/secrets/act.ts';
+import { ROTATION_DONE, act, eventOf, leafFingerprint, observe, plan, reviewCertificates, shortfalls, textOf, type Action, type PlanInput, type Reports, type Snapshot, type Step } from '../rotation/index.ts';
 import { closeUntilFirstPass } from './clients/first-start.ts';
 import { probeIntervalMs, validityOf, withRemarks } from './certificate-report.ts';
 import { ClientGrace, graceMs, type GraceDeps } from './client-grace.ts';
 import { withClientNames } from './client-names.ts';
 import { endpointOf } from './clients/secret-contents.ts';
-import { shortfalls, type Reports } from '../rotation/gates.ts';
 import { recordGenerations, tlsGenerations } from './generations.ts';
-import { leafFingerprint } from '../rotation/certificates.ts';
-import { reviewCertificates } from '../rotation/issuers/review.ts';
 import { ROLES, probeSecret } from '../rotation/names.ts';
-import { observe, type Snapshot } from '../rotation/secrets/observe.ts';
 import { awaitClients, cutOffText, keptForClients, outdatedLines } from './old-clients.ts';
-import { plan } from '../rotation/plan.ts';
 import { queryAll, refresh } from './pods.ts';
-import type { Action, PlanInput, Step } from '../rotation/step.ts';
-import { ROTATION_DONE, eventOf, textOf } from '../rotation/messages.ts';
 import {
   ReconcileError,
   STOPPED,

@@ -1,7 +1,7 @@
 // Times the grace period. The reconciler cannot see when kubelets deliver a Secret to clients.
 import type { KitFile } from '../cluster-config/index.ts';
 import { ROLES } from '../rotation/names.ts';
-import type { Observed } from '../rotation/step.ts';
+import type { Observed } from '../rotation/index.ts';
 import type { TaskOptions } from './task.ts';
 
 const LOADING_MS = 30_000;

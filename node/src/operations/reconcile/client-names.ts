@@ -2,11 +2,11 @@
 // from the client port. They appear only in messages: no gate depends on this request.
 import { isIPv6 } from 'node:net';
 import { readPage } from '../../foundation/client/member-pages.ts';
-import type { TlsOptions } from '../../foundation/client/options.ts';
-import { certificatesOf, fingerprintOf } from '../../foundation/pki/pem.ts';
+import type { TlsOptions } from '../../foundation/client/index.ts';
+import { certificatesOf, fingerprintOf } from '../../foundation/pki/index.ts';
 import { HIDDEN } from '../../foundation/wire/client-certificates.ts';
 import { PROBE_ROUTES } from '../../foundation/wire/probe-routes.ts';
-import { parseReport, type MemberReport } from '../rotation/gates.ts';
+import { parseReport, type MemberReport } from '../rotation/index.ts';
 import type { QueryMember } from './pods.ts';
 
 const TIMEOUT_MS = 2000;

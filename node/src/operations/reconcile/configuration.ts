@@ -1,6 +1,5 @@
 // Reads kit.json from its ConfigMap.
-import type { KitFile } from '../cluster-config/index.ts';
-import { parseKitFile } from '../cluster-config/kit-reader.ts';
+import { parseKitFile, type KitFile } from '../cluster-config/index.ts';
 import { CONFIG_MAPS, configurationId, type ObjectApi } from '../kubernetes/index.ts';
 import { kitConfigMap } from '../kubernetes/object-names.ts';
 

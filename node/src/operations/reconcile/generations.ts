@@ -1,7 +1,7 @@
 // Remembers that a generation was lowered, so that the status can say why raising it again does
 // nothing.
 import type { KitFile } from '../cluster-config/index.ts';
-import { hasOwnCa } from '../rotation/issuers/cert-manager.ts';
+import { hasOwnCa, type Observed } from '../rotation/index.ts';
 import { ROLES, policyConfigMap } from '../rotation/names.ts';
 import {
   CONFIG_MAPS,
@@ -11,7 +11,6 @@ import {
   type GenerationSetting,
   type ObjectApi,
 } from '../kubernetes/index.ts';
-import type { Observed } from '../rotation/step.ts';
 
 interface Generation {
   readonly setting: GenerationSetting;

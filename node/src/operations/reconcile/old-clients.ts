@@ -2,8 +2,7 @@
 // need it.
 import { ageText } from '../../foundation/base/index.ts';
 import { clientName, outdatedText, type OutdatedClient } from '../../foundation/wire/client-certificates.ts';
-import type { Reports } from '../rotation/gates.ts';
-import type { ClientWait } from '../rotation/step.ts';
+import type { ClientWait, Reports } from '../rotation/index.ts';
 import { STOPPED, deferred, progressing, type Outcome } from './task.ts';
 
 /** How long clients get to follow a request to reconnect. */

@@ -1,10 +1,10 @@
 // Queries what each member has loaded, and prompts kubelets to refresh mounted Secrets.
 import { messageOf } from '../../foundation/base/index.ts';
 import type { KitFile } from '../cluster-config/index.ts';
-import { callUrl, successText } from '../../store/peer/route-client.ts';
+import { callUrl, successText } from '../../store/peer/index.ts';
 import { PROBE_ROUTES } from '../../foundation/wire/probe-routes.ts';
 import type { Route } from '../../foundation/wire/route.ts';
-import { parseReport, type MemberReport, type Reports } from '../rotation/gates.ts';
+import { parseReport, type MemberReport, type Reports } from '../rotation/index.ts';
 import { podName } from '../kubernetes/object-names.ts';
 import {
   PODS,

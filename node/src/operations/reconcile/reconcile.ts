@@ -15,7 +15,7 @@ import { ClientTask } from './clients/task.ts';
 import type { ControlLoopDeps, Tasks } from './control/control-loop.ts';
 import { runForever, runOnce, type RunOptions } from './control/run.ts';
 import { membersTask } from './members/members-task.ts';
-import { observe } from '../rotation/secrets/observe.ts';
+import { observe } from '../rotation/index.ts';
 import { newestKit } from './configuration.ts';
 import { queryClientPort } from './client-names.ts';
 import { queryOverHttp } from './pods.ts';

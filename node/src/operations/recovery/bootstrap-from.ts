@@ -1,20 +1,7 @@
 // A fixed point in time, or another cluster's backups, in bootstrap.from apply once: the setting
 // stays in the configuration, and applying it again after a later loss would discard everything
 // that the cluster has backed up since.
-import {
-  bootstrapMarker,
-  isBackupError,
-  isOwnedBy,
-  listMarkers,
-  loadCatalog,
-  openDestination,
-  ownerText,
-  startedAtMs,
-  unlessImmutable,
-  type Destination,
-  type Owner,
-} from '../backup/index.ts';
-import { dateMsOf } from '../backup/dates.ts';
+import { bootstrapMarker, dateMsOf, isBackupError, isOwnedBy, listMarkers, loadCatalog, openDestination, ownerText, startedAtMs, unlessImmutable, type Destination, type Owner } from '../backup/index.ts';
 
 const TOLERATED_SKEW_MS = 10 * 60_000;
 

@@ -40,3 +40,6 @@ export {
 export { withPointOf, withSnapshotOf, withStateOf } from './sources/copies.ts';
 export { localKindOf, localSource, type DatabaseSource } from './sources/local-source.ts';
 export { pointSource } from './sources/point-source.ts';
+export { plainPoint } from './point-in-time/search.ts';
+export { verifiedPoint } from './point-in-time/unverified.ts';
+export { newCaAdvice } from './in-place/new-ca.ts';

@@ -1,6 +1,5 @@
 // Records the revision that a restore continues from, where the restore may write.
-import { isBackupError, type ArchiveSource } from '../backup/index.ts';
-import { recordRevision } from '../backup/issued-revisions.ts';
+import { isBackupError, recordRevision, type ArchiveSource } from '../backup/index.ts';
 
 /** A clone has only read access, and a full destination must not prevent a recovery. */
 export async function tryRecordRevision(

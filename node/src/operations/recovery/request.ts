@@ -1,7 +1,7 @@
 // What a restore is given, and how it reaches the person who runs it.
 import type { ArchiveCatalog, ArchiveSource, BackupSettings, Owner } from '../backup/index.ts';
 import type { Login } from '../../foundation/client/index.ts';
-import type { ClusterAccess } from '../cluster-access/access.ts';
+import type { ClusterAccess } from '../cluster-access/index.ts';
 import type { SelectedKit } from '../cluster-config/index.ts';
 import type { LostCluster } from './in-place/lost-cluster.ts';
 import type { RestorePlan } from './in-place/plan.ts';

@@ -2,7 +2,7 @@
 // the same layout, so that a promotion only has to rename it.
 import { dirname } from 'node:path';
 import { pause, utf8FromText, type Installation } from '../../foundation/base/index.ts';
-import type { Point } from '../backup/archive/names.ts';
+import type { Point } from '../backup/index.ts';
 import { Replay, siblingPaths, type RestoreWorld } from '../../store/member-data/index.ts';
 import { dataPaths, type DataPaths } from '../../store/server-flags/index.ts';
 

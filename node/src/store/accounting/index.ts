@@ -8,3 +8,4 @@ export { withPipeline, type PipelineDeps } from './requests/pipeline.ts';
 export { registerUsageMetrics } from './usage/metrics.ts';
 export type { RequestStages } from './usage/request-stages.ts';
 export { Usage, usageObservers } from './usage/usage.ts';
+export type { AuditFinding, VerifiedSpan } from './audit/chain-check.ts';

@@ -14,3 +14,4 @@ export {
   type LeaseTimes,
   type TimekeeperDeps,
 } from './timekeeper.ts';
+export { loadLeases, storeLease } from './lease-bucket.ts';

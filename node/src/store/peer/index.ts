@@ -39,3 +39,4 @@ export {
   type EndpointRequest,
   type EndpointResponse,
 } from './endpoint.ts';
+export type { DialTls } from './options.ts';

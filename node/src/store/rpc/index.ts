@@ -10,3 +10,4 @@ export { type RpcServerOptions } from './options.ts';
 export type { ListenOptions } from './accepted-socket.ts';
 export { RpcServer } from './server.ts';
 export type { TlsOptions } from './tls.ts';
+export { ParkedConnections } from './h2/parked-connections.ts';

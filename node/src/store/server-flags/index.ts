@@ -35,3 +35,4 @@ export { BINNACLE_VERSION, ETCD_VERSION, MIN_CLUSTER_VERSION } from './version.t
 export { buildConfig } from './build-config.ts';
 export { withoutSecrets } from './secret-flags.ts';
 export { socketPathOf } from './flag-reader.ts';
+export { parseTlsSettings, type TlsSettings } from './tls-settings.ts';

@@ -8,7 +8,7 @@ import { logFilesOf } from '../../foundation/platform/log/logger.ts';
 import { ConfigError, allListenUrls, dataPaths, type ServerConfig } from '../server-flags/index.ts';
 import { Wal } from '../storage/index.ts';
 import { openCertificates } from '../tls/index.ts';
-import { assertAdvertised, plannedCluster } from '../member-data/bootstrap-plan.ts';
+import { assertAdvertised, plannedCluster } from '../member-data/index.ts';
 import { assertMayBootstrap } from './data-dir/open-data-dir.ts';
 import { signedTokensOf } from './member/client-identity.ts';
 import { assertAnnounceable } from './open-member.ts';

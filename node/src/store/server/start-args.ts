@@ -4,7 +4,7 @@ import type { ClusterMember } from '../apply/index.ts';
 import type { Endpoint } from '../peer/index.ts';
 import type { Certificates, peerTlsOf } from '../tls/index.ts';
 import type { Discover, ServerConfig } from '../server-flags/index.ts';
-import type { BootstrapPlan } from '../member-data/bootstrap-plan.ts';
+import type { BootstrapPlan } from '../member-data/index.ts';
 import type { findData } from './data-dir/found-data.ts';
 import type { Member } from './member/member.ts';
 import type { MemberExitHooks } from './open-member.ts';

@@ -5,18 +5,11 @@ import { join } from 'node:path';
 import type { SecureContext } from 'node:tls';
 import { peerCommonName, present, type Logger } from '../../foundation/base/index.ts';
 import { TlsFiles } from './tls-files.ts';
-import { ensureSelfSigned } from '../../foundation/pki/self-signed.ts';
-import { parseTlsSettings } from '../server-flags/tls-settings.ts';
+import { ensureSelfSigned } from '../../foundation/pki/index.ts';
+import { isSecure, isSharedWithPlain, parseTlsSettings, urlsForClients, type ServerConfig, type TlsConfig } from '../server-flags/index.ts';
 import { withScheme } from '../server-flags/tls-policy.ts';
 import type { PeerTls } from '../peer/index.ts';
 import type { Acceptance, ListenOptions, TlsOptions } from '../rpc/index.ts';
-import {
-  isSecure,
-  isSharedWithPlain,
-  urlsForClients,
-  type ServerConfig,
-  type TlsConfig,
-} from '../server-flags/index.ts';
 import { LiveTls } from './tls-policy.ts';
 
 export interface Certificates {

@@ -7,3 +7,4 @@ export {
   type Certificates,
 } from './certificates.ts';
 export { LiveTls } from './tls-policy.ts';
+export type { TlsSummary } from './tls-material.ts';

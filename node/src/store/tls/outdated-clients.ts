@@ -2,7 +2,7 @@
 // reconnect. Those that have new files then use them, and the others are reported.
 import type { Clock } from '../../foundation/base/index.ts';
 import type { OldCas } from '../server-flags/tls-policy.ts';
-import { fingerprintOf } from '../../foundation/pki/pem.ts';
+import { fingerprintOf } from '../../foundation/pki/index.ts';
 import { endMs, expiresSoon, firstToExpire } from '../../foundation/platform/x509/path.ts';
 import type { ClientCertificates, OutdatedClient } from '../../foundation/wire/client-certificates.ts';
 import type { Holder, TlsConnections } from './connections.ts';

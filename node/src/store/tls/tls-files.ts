@@ -18,7 +18,7 @@ import {
   type TlsPaths,
   type TlsSummary,
 } from './tls-material.ts';
-import { parseTlsSettings, type TlsSettings } from '../server-flags/tls-settings.ts';
+import { parseTlsSettings, type TlsSettings } from '../server-flags/index.ts';
 import { readPemFileSync, type FileKind } from '../../foundation/platform/user-files.ts';
 
 const POLL_INTERVAL_MS = 2_000;

@@ -3,10 +3,10 @@ import { constants, X509Certificate } from 'node:crypto';
 import * as fs from 'node:fs';
 import type { SecureContext } from 'node:tls';
 import { messageOf } from '../../foundation/base/index.ts';
-import { fingerprintOf } from '../../foundation/pki/pem.ts';
+import { fingerprintOf } from '../../foundation/pki/index.ts';
 import { privateKeyOf } from '../../foundation/platform/crypto/pem-keys.ts';
 import { revocationCheck, type RevocationCheck } from './revocation.ts';
-import type { TlsSettings } from '../server-flags/tls-settings.ts';
+import type { TlsSettings } from '../server-flags/index.ts';
 import { endMs, pathOf } from '../../foundation/platform/x509/path.ts';
 import {
   createTlsContext,

@@ -19,8 +19,8 @@ import {
   samePolicy,
   type TlsPolicy,
 } from '../server-flags/tls-policy.ts';
-import type { TlsSettings } from '../server-flags/tls-settings.ts';
-import { caIdOf, fingerprintOf } from '../../foundation/pki/pem.ts';
+import type { TlsSettings } from '../server-flags/index.ts';
+import { caIdOf, fingerprintOf } from '../../foundation/pki/index.ts';
 import { realClock, readTextFile } from '../../foundation/platform/index.ts';
 import { TlsConnections } from './connections.ts';
 import { OutdatedClients } from './outdated-clients.ts';

@@ -1,7 +1,7 @@
 // What the watch module needs from the store.
-import type { MvccStore } from '../storage/mvcc/index.ts';
+import type { MvccStore } from '../storage/index.ts';
 
-export { StoredEvent, type EventLimits } from '../storage/mvcc/index.ts';
+export { StoredEvent, type EventLimits } from '../storage/index.ts';
 
 export type VersionReader = Pick<MvccStore, 'encodedAt'>;
 

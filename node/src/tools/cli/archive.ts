@@ -1,20 +1,12 @@
 // `binnacle archive`: continuously archives a cluster's log for point-in-time recovery.
-import {
-  loadCatalog,
-  membersByRecency,
-  openDestination,
-  runArchiver,
-  takeBaseBackup,
-  type Destination,
-} from '../../operations/backup/index.ts';
-import { DEFAULT_WINDOW } from '../../operations/backup/settings.ts';
-import { openClient, type ClusterAccess } from '../../operations/cluster-access/access.ts';
+import { DEFAULT_WINDOW, loadCatalog, membersByRecency, openDestination, runArchiver, takeBaseBackup, type Destination } from '../../operations/backup/index.ts';
+import { openClient, type ClusterAccess } from '../../operations/cluster-access/index.ts';
 import { printable } from '../../foundation/base/index.ts';
 import { Client } from '../../foundation/client/index.ts';
 import { archiveSummary } from '../../foundation/client/archive-summary.ts';
 import type { KitFile } from '../../operations/cluster-config/index.ts';
 import { KubernetesApi, RecordStore } from '../../operations/kubernetes/index.ts';
-import { answerInquiries } from '../../operations/standby/inquiry.ts';
+import { answerInquiries } from '../../operations/standby/index.ts';
 import { durationMs } from '../../store/server-flags/duration.ts';
 import { accessOf, kitFile } from './backup/cluster.ts';
 import {

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { styleText } from 'node:util';
 import { printable } from '../../foundation/base/index.ts';
-import type { AuditFinding, VerifiedSpan } from '../../store/accounting/audit/chain-check.ts';
+import type { AuditFinding, VerifiedSpan } from '../../store/accounting/index.ts';
 import { verifyLogs, type AuditVerdict } from '../../store/accounting/audit/verify.ts';
 import type { Program } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';

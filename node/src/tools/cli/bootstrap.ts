@@ -18,7 +18,7 @@ import { selectedKit } from './backup/cluster.ts';
 import { SECONDARY } from '../terminal/job-flags.ts';
 import { runRestore } from '../../operations/recovery/bootstrap-from/run-restore.ts';
 import { bootstrapSource } from '../../operations/recovery/bootstrap-from/source.ts';
-import { newCaAdvice } from '../../operations/recovery/in-place/new-ca.ts';
+import { newCaAdvice } from '../../operations/recovery/index.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { soleCommand } from '../terminal/program.ts';
 

@@ -7,24 +7,15 @@ import { ownMember } from './kubeadm/defaults.ts';
 import { CLIENT_GLOBALS, endpointsOf, tlsOf, withClient } from './ctl/session.ts';
 import { localCluster } from '../../operations/cluster-access/local-cluster.ts';
 import { readClientState } from '../../store/server-flags/client-state.ts';
-import type { StatusCondition } from '../../operations/kubernetes/reconciler-status.ts';
+import type { StatusCondition } from '../../operations/kubernetes/index.ts';
 import { workingDirectory } from '../../foundation/platform/process/invocation.ts';
 import { TLS_DIR_VARIABLE } from './ctl/pod-access.ts';
-import { clientFindings, clientStatuses } from '../status/clients.ts';
-import { clusterState, stateNote } from '../status/cluster-state.ts';
-import type { Additions, Observation } from '../status/observation.ts';
-import { podFindings } from '../status/member-pods.ts';
-import { responds } from '../status/rejections.ts';
-import { diagnose } from '../status/diagnose.ts';
-import { memberNotes } from '../status/member-notes.ts';
+import { clientFindings, clientStatuses, clusterState, diagnose, memberNotes, podFindings, promotionNotes, report, responds, standbyNotes, stateNote, type Additions, type Finding, type Observation } from '../status/index.ts';
 import { migrationLine, migrationNotes, observeMigration } from './doctor/migration.ts';
 import { observe, type Connection } from '../status/observe.ts';
 import { podStartFinding } from './doctor/pod-start.ts';
 import { observeOwnReconciler } from '../status/reconciler.ts';
-import { report } from '../status/report.ts';
-import { promotionNotes, standbyNotes } from '../status/standby.ts';
 import { soleCommand } from '../terminal/program.ts';
-import type { Finding } from '../status/finding.ts';
 
 export const BACKUP_STATUS_FILE = textFlag(
   'backup-status-file',

@@ -6,16 +6,14 @@ import { UsageError, reportFailure } from '../terminal/errors.ts';
 import { boolFlag, intFlag, textFlag, type FlagSpec } from '../terminal/flags.ts';
 import { Problem } from '../terminal/problem.ts';
 import { showStatusOf, type Target } from '../kubectl/cluster-operations.ts';
-import { Kubectl, isInstalled } from '../kubectl/kubectl.ts';
+import { Kubectl, isInstalled, terminal, type PrintedSet } from '../kubectl/index.ts';
 import { runDoctor } from '../kubectl/doctor.ts';
 import { jobCommands } from '../kubectl/job-commands.ts';
-import { terminal } from '../kubectl/screen.ts';
 import { FROM, SOURCE_FLAGS, openCommands, showSource } from '../kubectl/open-commands.ts';
 import { POINT_NAMES } from '../terminal/point-flags.ts';
 import { requireSession } from '../kubectl/session/session.ts';
-import { takeoverCommand } from '../takeover/command.ts';
+import { takeoverCommand } from '../takeover/index.ts';
 import type { Command, Program } from '../terminal/program.ts';
-import type { PrintedSet } from '../kubectl/objects.ts';
 
 /** Accepted anywhere on the command line, as in kubectl. */
 const PLACE: readonly FlagSpec[] = [

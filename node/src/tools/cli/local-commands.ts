@@ -4,20 +4,12 @@ import { messageOf, printableLines } from '../../foundation/base/index.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import type { Command, Program } from '../terminal/commands.ts';
 import { boolFlag, textFlag, type Flags } from '../terminal/flags.ts';
-import { ConfigFileError } from '../../operations/cluster-config/file.ts';
+import { ConfigFileError } from '../../operations/cluster-config/index.ts';
 import { STATIC_PODS } from './kubeadm/static-pods/command.ts';
-import { startDetached, supervise } from '../local/detach.ts';
-import { printEnvironment } from '../local/environment.ts';
-import { Paths } from '../local/paths.ts';
+import { Paths, ownLocation, parseLocalConfig, printEnvironment, readConfigStatus, runCluster, showStatus, startDetached, stopCluster, supervise, unusedBackupSettings } from '../local/index.ts';
 import { Problem } from '../terminal/problem.ts';
-import { runCluster } from '../local/run.ts';
-import { showStatus } from '../local/status.ts';
-import { stopCluster } from '../local/stop.ts';
-import { ownLocation, unusedBackupSettings } from '../local/backup-location.ts';
-import { readConfigStatus } from '../local/config-status.ts';
-import { parseLocalConfig } from '../local/config-watch.ts';
 import { readTextFile } from '../../foundation/platform/user-files.ts';
-import type { Finding } from '../status/finding.ts';
+import type { Finding } from '../status/index.ts';
 
 const JSON_FLAG = boolFlag(
   'json',

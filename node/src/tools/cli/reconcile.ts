@@ -1,6 +1,6 @@
 // `binnacle reconcile`: the reconciler on Kubernetes, and the Job that waits for it.
 import { KubernetesApi, isInProgress, type ReconcilerStatus } from '../../operations/kubernetes/index.ts';
-import { readKitFile } from '../../operations/cluster-config/kit-reader.ts';
+import { readKitFile } from '../../operations/cluster-config/index.ts';
 import { reconcile } from '../../operations/reconcile/index.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import { boolFlag, durationFlag, type Flags } from '../terminal/flags.ts';

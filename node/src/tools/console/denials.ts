@@ -3,8 +3,7 @@
 import { keyAfter } from '../../foundation/base/bytes.ts';
 import { GrpcStatus } from '../../foundation/base/errors.ts';
 import { statusOf } from '../../foundation/client/errors.ts';
-import type { Client } from '../../foundation/client/index.ts';
-import { prefixEnd } from '../../foundation/client/keys.ts';
+import { prefixEnd, type Client } from '../../foundation/client/index.ts';
 import { keyLabel } from './key-label.ts';
 import { keyBytes, keyText } from './key-text.ts';
 import type { Entry, Problem } from './messages.ts';

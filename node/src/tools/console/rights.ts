@@ -1,7 +1,6 @@
 // Finds what a user with limited permissions can read and write.
 import { keyAfter } from '../../foundation/base/bytes.ts';
-import type { Client } from '../../foundation/client/index.ts';
-import { prefixEnd } from '../../foundation/client/keys.ts';
+import { prefixEnd, type Client } from '../../foundation/client/index.ts';
 import { keyText } from './key-text.ts';
 import type { KeyText } from './messages.ts';
 

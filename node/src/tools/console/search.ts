@@ -2,8 +2,7 @@
 // the page disconnects.
 import { keyAfter } from '../../foundation/base/bytes.ts';
 import { isEtcdError } from '../../foundation/base/errors.ts';
-import type { KeyValue } from '../../foundation/client/index.ts';
-import { prefixEnd } from '../../foundation/client/keys.ts';
+import { prefixEnd, type KeyValue } from '../../foundation/client/index.ts';
 import type { ClusterReads, View } from './cluster-reads.ts';
 import { keyText } from './key-text.ts';
 import type { SearchLine } from './messages.ts';

@@ -2,7 +2,7 @@
 // million keys in it cost one request.
 import { keyAfter } from '../../foundation/base/bytes.ts';
 import { equalBytes } from '../../foundation/base/index.ts';
-import { prefixEnd } from '../../foundation/client/keys.ts';
+import { prefixEnd } from '../../foundation/client/index.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { keyText } from './key-text.ts';
 import type { Counts, Entry, TreePart } from './messages.ts';

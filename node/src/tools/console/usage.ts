@@ -1,6 +1,5 @@
 // Counts the usage under a prefix by scanning keys, for clusters whose members do not track it.
-import type { KeyValue } from '../../foundation/client/index.ts';
-import { prefixEnd } from '../../foundation/client/keys.ts';
+import { prefixEnd, type KeyValue } from '../../foundation/client/index.ts';
 import { KeyValue as WireKeyValue } from '../../foundation/wire/gen/kv.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { keyText } from './key-text.ts';

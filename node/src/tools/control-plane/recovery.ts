@@ -7,7 +7,7 @@ import { soleMember, type KubeadmMember } from '../../operations/kubeadm/member.
 import { BackupError } from '../../operations/backup/errors.ts';
 import { isEtcdError, messageOf } from '../../foundation/base/index.ts';
 import { Client, type Login, type Member } from '../../foundation/client/index.ts';
-import { readNodeRecord, type RecordedMember } from '../../operations/kubeadm/node-files.ts';
+import { readNodeRecord, type RecordedMember } from '../../operations/kubeadm/index.ts';
 import type { StateReport } from '../../foundation/wire/member-states.ts';
 import { parseInitialCluster } from '../../store/server-flags/index.ts';
 

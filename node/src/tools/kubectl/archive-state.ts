@@ -1,6 +1,6 @@
 // Queries the state of continuous archiving from the members.
 import { isDrill } from '../../operations/standby-state/index.ts';
-import { ARCHIVE_STATUS_ARGS, archiveStateOf, type ArchiveState } from '../status/archive-state.ts';
+import { ARCHIVE_STATUS_ARGS, archiveStateOf, type ArchiveState } from '../status/index.ts';
 import type { Kubectl } from './kubectl.ts';
 import { readRole } from './role.ts';
 import type { Session } from './session/session.ts';

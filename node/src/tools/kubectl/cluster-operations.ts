@@ -2,8 +2,7 @@
 import { printableLines } from '../../foundation/base/index.ts';
 import { planIn } from '../../operations/kubernetes/plan-line.ts';
 import { Problem } from '../terminal/problem.ts';
-import { NO_BACKUP_TAKEN } from '../status/archive-state.ts';
-import { isDoingItsJob } from '../status/cluster-state.ts';
+import { NO_BACKUP_TAKEN, isDoingItsJob } from '../status/index.ts';
 import type { RestoreArguments } from './change-flags.ts';
 import { gatherStatus } from './cluster-status.ts';
 import { runJob } from './job.ts';

@@ -3,12 +3,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../foundation/base/index.ts';
-import { NOTHING_SEEN, clusterState, stateNote } from '../status/cluster-state.ts';
-import type { Finding } from '../status/finding.ts';
-import { podFindings } from '../status/member-pods.ts';
-import type { Additions } from '../status/observation.ts';
+import { NOTHING_SEEN, clusterState, findingLines, podFindings, stateLine, stateNote, type Additions, type Finding } from '../status/index.ts';
 import { reconcilerFindings } from '../status/reconciler.ts';
-import { findingLines, stateLine } from '../status/report.ts';
 import { gatherArchiveState } from './archive-state.ts';
 import type { Kubectl } from './kubectl.ts';
 import { kubernetesProblems } from './kubernetes-problems.ts';

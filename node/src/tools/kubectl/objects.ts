@@ -1,5 +1,5 @@
 // Kubernetes objects as kubectl prints them, in which the API server has set the usual fields.
-import type { Condition, ObjectMeta, Pod, StatefulSet } from '../../operations/kubernetes/types.ts';
+import type { Condition, ObjectMeta, Pod, StatefulSet } from '../../operations/kubernetes/index.ts';
 
 type Metadata = ObjectMeta & Required<Pick<ObjectMeta, 'name' | 'creationTimestamp'>>;
 type Printed<T> = Required<T> & { readonly metadata: Metadata };

@@ -6,7 +6,7 @@ import { messageOf, sizeText } from '../../foundation/base/index.ts';
 import { textFlag, type Flags } from '../terminal/flags.ts';
 import { Problem } from '../terminal/problem.ts';
 import type { Command } from '../terminal/program.ts';
-import { claimOfPod } from '../../operations/kubernetes/volume-marks.ts';
+import { claimOfPod } from '../../operations/kubernetes/index.ts';
 import { CONFIRM_FLAGS } from './change-flags.ts';
 import type { Target } from './cluster-operations.ts';
 import { podTemplateOf } from './job-template.ts';

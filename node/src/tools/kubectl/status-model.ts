@@ -3,9 +3,7 @@ import type { StandbyProgress } from '../../foundation/wire/standby-progress.ts'
 import type { StandbyState } from '../../operations/standby-state/index.ts';
 import type { Paint } from '../terminal/paint.ts';
 import type { BackupStatus } from '../../foundation/wire/backup-status.ts';
-import type { ClientStatus } from '../status/clients.ts';
-import type { ClusterState } from '../status/cluster-state.ts';
-import type { ArchiveState } from '../status/archive-state.ts';
+import type { ArchiveState, ClientStatus, ClusterState } from '../status/index.ts';
 import type { ReconcilerState } from './reconciler-state.ts';
 
 export interface MemberRow {

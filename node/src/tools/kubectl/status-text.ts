@@ -9,7 +9,7 @@ import {
 } from '../../operations/kubernetes/index.ts';
 import { paint } from '../terminal/paint.ts';
 import { ageText } from '../../foundation/base/index.ts';
-import { stateLines } from '../status/report.ts';
+import { stateLines } from '../status/index.ts';
 import { alignedLines } from '../terminal/table.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../../foundation/wire/backup-status-files.ts';
 import { MEMBERS_CHANGED, type ReconcilerState } from './reconciler-state.ts';

@@ -1,7 +1,7 @@
 // backup.continuous for a local cluster: `binnacle archive` as a supervised process.
 import { execFile } from 'node:child_process';
 import type { ClusterConfig } from '../../operations/cluster-config/index.ts';
-import { ARCHIVE_STATUS_ARGS, archiveStateOf, type ArchiveState } from '../status/archive-state.ts';
+import { ARCHIVE_STATUS_ARGS, archiveStateOf, type ArchiveState } from '../status/index.ts';
 import { keyFlags, ownLocation } from './backup-location.ts';
 import { MemberProcess, childEnvironment } from './member-process.ts';
 import type { Notices } from './notices.ts';

@@ -2,9 +2,7 @@
 import { join } from 'node:path';
 import { urlOf } from '../../operations/backup/destinations/urls.ts';
 import type { BackupLocation } from '../../operations/recovery/bootstrap-from/source.ts';
-import type { ClusterConfig } from '../../operations/cluster-config/index.ts';
-import { standbySourceOf } from '../../operations/cluster-config/standby-source.ts';
-import { destinationOf, type DestinationConfig } from '../../operations/cluster-config/destination.ts';
+import { destinationOf, standbySourceOf, type ClusterConfig, type DestinationConfig } from '../../operations/cluster-config/index.ts';
 import type { Paths } from './paths.ts';
 
 type Encryption = ClusterConfig['backup']['encryption'];

@@ -2,8 +2,7 @@
 // Kubernetes.
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { kitClientsOf } from '../../operations/cluster-config/clients.ts';
-import type { ClusterConfig } from '../../operations/cluster-config/index.ts';
+import { kitClientsOf, type ClusterConfig } from '../../operations/cluster-config/index.ts';
 import type { KitClient } from '../../operations/kubernetes/index.ts';
 import { issueLeaf, readAuthority, reasonToIssue, type Pair } from '../../foundation/pki/index.ts';
 import { secretEntries, type Account } from '../../operations/reconcile/index.ts';

@@ -1,7 +1,6 @@
 // The state of a local cluster, as `binnacle doctor` derives it.
 import { Client } from '../../foundation/client/index.ts';
-import { clusterState, type ClusterState } from '../status/cluster-state.ts';
-import { diagnose } from '../status/diagnose.ts';
+import { clusterState, diagnose, type ClusterState } from '../status/index.ts';
 import { observe, type Connection } from '../status/observe.ts';
 import { clientOptionsOf, type ClientConnection } from './member-flags.ts';
 

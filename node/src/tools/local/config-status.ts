@@ -1,10 +1,7 @@
 // What became of cluster.yaml: whether it is applied, and which of its settings have no effect.
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../foundation/base/index.ts';
-import { keysForKubernetes } from '../../operations/cluster-config/file.ts';
-import { clusterShape, hasStandby, type ClusterConfig } from '../../operations/cluster-config/index.ts';
-import { localEffectOf } from '../../operations/cluster-config/local-keys.ts';
-import { noEffectWarnings, valueAt } from '../../operations/cluster-config/no-effect.ts';
+import { clusterShape, hasStandby, keysForKubernetes, localEffectOf, noEffectWarnings, valueAt, type ClusterConfig } from '../../operations/cluster-config/index.ts';
 import { usedGenerationText } from '../../operations/kubernetes/index.ts';
 import { unusedBackupSettings } from './backup-location.ts';
 import { readConfigIfThere } from './files.ts';

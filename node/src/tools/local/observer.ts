@@ -2,9 +2,7 @@
 import { Client } from '../../foundation/client/index.ts';
 import { readStates } from '../../foundation/client/member-pages.ts';
 import { binnacleVersionIn, dataCheckIn, samplesIn } from '../../foundation/client/metrics-text.ts';
-import { stateFinding, type Finding } from '../status/finding.ts';
-import { LOST_STATES } from '../status/states.ts';
-import { roleOf, type RaftRole } from '../status/member-notes.ts';
+import { LOST_STATES, roleOf, stateFinding, type Finding, type RaftRole } from '../status/index.ts';
 import type { StatusResponse } from '../../foundation/wire/gen/rpc.ts';
 import { accessTo, clientOptionsOf, clientUrl, peerUrl } from './member-flags.ts';
 import { pollMember } from '../status/poll.ts';

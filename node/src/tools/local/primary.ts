@@ -2,7 +2,7 @@
 // their processes start.
 import type { StepDown } from '../../foundation/base/index.ts';
 import { provenanceOf } from '../../operations/backup/archive/promotions.ts';
-import type { Primary, PrimaryFacts } from '../../operations/standby/primary.ts';
+import type { Primary, PrimaryFacts } from '../../operations/standby/index.ts';
 import { installationIn, type InstalledCluster } from './installation.ts';
 import type { MemberView, Observer } from './observer.ts';
 import type { Paths } from './paths.ts';

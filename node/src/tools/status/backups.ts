@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { REPLACED, isRestored } from '../../foundation/client/archive-summary.ts';
 import type { KubeadmMember } from '../../operations/kubeadm/member.ts';
 import { isOnNodeDisk, mountProblem } from '../../operations/kubeadm/mount.ts';
-import { nodeBackup } from '../../operations/kubeadm/backup-settings.ts';
+import { nodeBackup } from '../../operations/kubeadm/index.ts';
 import { RecordError, parseJsonRecord } from '../../foundation/platform/json-record.ts';
 import { BACKUP_DUE_HOURS, storedBackupStatus } from '../../foundation/wire/backup-status.ts';
 import { readTextFileSync } from '../../foundation/platform/user-files.ts';

@@ -1,6 +1,6 @@
 // The state of each declared client, as its last check recorded it.
 import { REPORT_INTERVAL_MS, type ClientState } from '../../store/server-flags/client-state.ts';
-import { needsAttention, type StatusCondition } from '../../operations/kubernetes/reconciler-status.ts';
+import { needsAttention, type StatusCondition } from '../../operations/kubernetes/index.ts';
 import type { Finding } from './finding.ts';
 import { ageText } from '../../foundation/base/humanize.ts';
 

@@ -3,7 +3,7 @@
 // come first.
 import { isReady, trialPodName, type ConfigMap } from '../../operations/kubernetes/index.ts';
 import { Problem } from '../terminal/problem.ts';
-import { confirmed } from '../kubectl/screen.ts';
+import { confirmed } from '../kubectl/index.ts';
 import { assertNoObstacles, waitUntil, type Takeover } from './context.ts';
 import { tokenSecret } from './credentials.ts';
 import { EtcdPod, hasContainer, type MemberPod, type MemberSet } from './etcd-pod.ts';

@@ -2,8 +2,7 @@
 // reconciler applies to `tls.provided`. The members keep reading those Secrets, so renewals continue.
 import { X509Certificate } from 'node:crypto';
 import { posix } from 'node:path';
-import type { KitFile } from '../../operations/cluster-config/index.ts';
-import { defaultKitFile } from '../../operations/cluster-config/kit-file.ts';
+import { defaultKitFile, type KitFile } from '../../operations/cluster-config/index.ts';
 import { USUAL_TLS_KEYS, type TlsKeys } from '../../operations/kubernetes/index.ts';
 import { commonNameIn } from '../../foundation/platform/x509/names.ts';
 import { firstDeploymentProblem } from '../../operations/rotation/index.ts';

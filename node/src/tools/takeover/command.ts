@@ -5,9 +5,7 @@ import { exactly } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, repeatableFlag, textFlag } from '../terminal/flags.ts';
 import type { Command } from '../terminal/program.ts';
-import { CONFIRM_FLAGS } from '../kubectl/change-flags.ts';
-import type { Kubectl } from '../kubectl/kubectl.ts';
-import type { Screen } from '../kubectl/screen.ts';
+import { CONFIRM_FLAGS, type Kubectl, type Screen } from '../kubectl/index.ts';
 
 const EXIT_SIGINT = 130;
 const OBJECT_NAME = /^[a-z\d]([-a-z\d]*[a-z\d])?$/;

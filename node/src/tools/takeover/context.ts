@@ -2,8 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, shellWord } from '../../foundation/base/index.ts';
 import { Problem } from '../terminal/problem.ts';
-import type { Kubectl } from '../kubectl/kubectl.ts';
-import type { Screen } from '../kubectl/screen.ts';
+import type { Kubectl, Screen } from '../kubectl/index.ts';
 import type { Finding } from './findings.ts';
 
 const POLL_MS = 2_000;

@@ -1,7 +1,7 @@
 // The password and the token key of an etcd. Helm deletes Bitnami's Secrets during the upgrade, so
 // Binnacle gets Secrets of its own with the same contents.
 import type { Secret } from '../../operations/kubernetes/index.ts';
-import type { Kubectl } from '../kubectl/kubectl.ts';
+import type { Kubectl } from '../kubectl/index.ts';
 import type { EtcdPod, SecretKey } from './etcd-pod.ts';
 
 /** The keys of a Secret, with their bytes. */

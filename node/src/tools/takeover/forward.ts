@@ -1,7 +1,7 @@
 // The takeover itself. Each step looks at the cluster first, so a second run continues the first.
 import type { ConfigMap } from '../../operations/kubernetes/index.ts';
 import { Problem } from '../terminal/problem.ts';
-import { confirmed } from '../kubectl/screen.ts';
+import { confirmed } from '../kubectl/index.ts';
 import { helmLine, takeoverLine, waitUntil, type Takeover } from './context.ts';
 import { writeSecrets } from './credentials.ts';
 import { hasContainer, type MemberSet } from './etcd-pod.ts';

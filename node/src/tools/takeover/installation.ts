@@ -1,8 +1,7 @@
 // Finds the StatefulSet of an etcd, its Helm release, and the objects around it.
 import type { KubernetesObject, PersistentVolumeClaim } from '../../operations/kubernetes/index.ts';
 import { Problem } from '../terminal/problem.ts';
-import type { Kubectl } from '../kubectl/kubectl.ts';
-import { readable } from '../kubectl/pod-watch.ts';
+import { readable, type Kubectl } from '../kubectl/index.ts';
 import {
   hasContainer,
   type EtcdPod,

@@ -11,7 +11,7 @@ import { Client, type Member } from '../../foundation/client/index.ts';
 import { readClusterVersion } from '../../foundation/client/member-pages.ts';
 import { CLIENT_PORT, MAX_MEMBERS } from '../../operations/kubernetes/index.ts';
 import { Problem } from '../terminal/problem.ts';
-import { lineWith } from '../kubectl/kubectl.ts';
+import { lineWith } from '../kubectl/index.ts';
 import { accessTo, type Access } from './access.ts';
 import type { Takeover } from './context.ts';
 import { readPods } from './installation.ts';

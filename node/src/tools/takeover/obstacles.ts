@@ -1,7 +1,7 @@
 // The installations that cannot be taken over, each with its remedy.
 import { posix } from 'node:path';
 import { CLIENT_PORT, MAX_MEMBERS, isReady } from '../../operations/kubernetes/index.ts';
-import type { Kubectl } from '../kubectl/kubectl.ts';
+import type { Kubectl } from '../kubectl/index.ts';
 import { EtcdPod } from './etcd-pod.ts';
 import type { Finding } from './findings.ts';
 import { clusterDomainOf, podNames, type Installation } from './installation.ts';

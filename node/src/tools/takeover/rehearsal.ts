@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
 import type { KubernetesObject } from '../../operations/kubernetes/index.ts';
 import { Problem } from '../terminal/problem.ts';
-import { explain, finish, isInstalled } from '../kubectl/kubectl.ts';
+import { explain, finish, isInstalled } from '../kubectl/index.ts';
 import { helmWords, type Takeover } from './context.ts';
 import { idOf, nestedAt } from './findings.ts';
 import type { Installation } from './installation.ts';

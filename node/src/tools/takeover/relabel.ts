@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { withoutUserOwnership } from '../../operations/kubernetes/index.ts';
-import type { Kubectl } from '../kubectl/kubectl.ts';
+import type { Kubectl } from '../kubectl/index.ts';
 import { valueAt } from './findings.ts';
 import { waitUntil, type Takeover } from './context.ts';
 import type { Labels, MemberSet } from './etcd-pod.ts';

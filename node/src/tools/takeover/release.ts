@@ -4,7 +4,7 @@ import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import type { KubernetesObject, Secret } from '../../operations/kubernetes/index.ts';
 import { Problem } from '../terminal/problem.ts';
-import type { Kubectl } from '../kubectl/kubectl.ts';
+import type { Kubectl } from '../kubectl/index.ts';
 import { isMap, merged, valueAt, type Values } from './findings.ts';
 
 export interface HelmRelease {

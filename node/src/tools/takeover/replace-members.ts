@@ -1,6 +1,6 @@
 // Guides the reconciler, which replaces the pods, but cannot query etcd.
 import { REPLACE_FIRST, conditionLine, isReady } from '../../operations/kubernetes/index.ts';
-import { gatherReconcilerState } from '../kubectl/reconciler-state.ts';
+import { gatherReconcilerState } from '../kubectl/index.ts';
 import type { Takeover } from './context.ts';
 import { hasContainer, type MemberPod } from './etcd-pod.ts';
 import { podNames, readPods } from './installation.ts';

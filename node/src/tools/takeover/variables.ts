@@ -1,6 +1,6 @@
 // Gives an etcd container one list of variables, with the values that the kubelet would pass.
 import type { ConfigMap } from '../../operations/kubernetes/index.ts';
-import type { Kubectl } from '../kubectl/kubectl.ts';
+import type { Kubectl } from '../kubectl/index.ts';
 import { readSecret } from './credentials.ts';
 import { EtcdPod, type PodSpec, type Variable } from './etcd-pod.ts';
 

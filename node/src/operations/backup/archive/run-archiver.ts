@@ -4,7 +4,7 @@ import { statusOf } from '../../../foundation/client/errors.ts';
 import type { CallOptions, Client } from '../../../foundation/client/index.ts';
 import { OriginResponse } from '../../../foundation/wire/gen/archive.ts';
 import { realWorld } from '../../../foundation/platform/index.ts';
-import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
+import { openClient, type ClusterAccess } from '../../cluster-access/index.ts';
 import type { Destination } from '../destinations/destination.ts';
 import { serviceOf } from '../destinations/urls.ts';
 import { loadCatalog } from '../catalog.ts';

@@ -10,7 +10,7 @@ import { syncDirectory } from '../../../foundation/platform/real-disk.ts';
 import { RealFile } from '../../../foundation/platform/real-file.ts';
 import { isArchiveObject } from '../archive/names.ts';
 import { mountProblem } from '../../kubeadm/mount.ts';
-import { nodeBackup } from '../../kubeadm/backup-settings.ts';
+import { nodeBackup } from '../../kubeadm/index.ts';
 import type { Destination, Listing, StoredObject } from './destination.ts';
 import { directoryListing } from './directory-listing.ts';
 import { BackupError, DeniedError, NoDestinationError } from '../errors.ts';

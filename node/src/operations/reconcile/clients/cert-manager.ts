@@ -4,12 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KitFile } from '../../cluster-config/index.ts';
 import type { Pair, WantedLeaf } from '../../../foundation/pki/index.ts';
-import { requestReissue } from '../../rotation/secrets/act.ts';
-import { commonNameOf, leafFingerprint } from '../../rotation/certificates.ts';
-import { anchorsOf, chainsTo } from '../../rotation/checks.ts';
-import { issuedAtMs, newestIssued, nextCas } from '../../rotation/issuers/cert-manager.ts';
-import { observe } from '../../rotation/secrets/observe.ts';
-import { storedLeaf } from '../../rotation/entries.ts';
+import { anchorsOf, chainsTo, commonNameOf, issuedAtMs, leafFingerprint, newestIssued, nextCas, observe, requestReissue, storedLeaf } from '../../rotation/index.ts';
 import {
   CERTIFICATES,
   SECRETS,

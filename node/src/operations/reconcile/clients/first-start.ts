@@ -1,8 +1,7 @@
 // Closes a cluster with declared clients before its members start, so that nobody has access until
 // the first pass has enabled authentication.
 import type { KitFile } from '../../cluster-config/index.ts';
-import { commonNameOf } from '../../rotation/certificates.ts';
-import type { Snapshot } from '../../rotation/secrets/observe.ts';
+import { commonNameOf, type Snapshot } from '../../rotation/index.ts';
 import type { ObjectApi } from '../../kubernetes/index.ts';
 import {
   CLIENT_STATE_FILE,

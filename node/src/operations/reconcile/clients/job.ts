@@ -4,9 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { isEtcdError, messageOf } from '../../../foundation/base/index.ts';
 import type { ClientOptions } from '../../../foundation/client/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
-import { commonNameOf, type StoredLeaf } from '../../rotation/certificates.ts';
+import { commonNameOf, isPlaceholder, observe, readPolicyMaps, type Policy, type StoredLeaf } from '../../rotation/index.ts';
 import { kitConfigMap, recordConfigMap } from '../../kubernetes/object-names.ts';
-import { isPlaceholder, observe, readPolicyMaps } from '../../rotation/secrets/observe.ts';
 import { newestKit } from '../configuration.ts';
 import {
   CONFIG_MAPS,
@@ -24,7 +23,6 @@ import {
   writeClientState,
   type ClientState,
 } from '../../../store/server-flags/client-state.ts';
-import type { Policy } from '../../rotation/policy.ts';
 import { graceMs } from '../client-grace.ts';
 import type { TaskDeps, TaskOptions } from '../task.ts';
 import { accountOf, assignUsers, passwordOf, withReport, type Problem } from './accounts.ts';

@@ -2,8 +2,7 @@
 // the cluster's own jobs and tools use without mutual TLS.
 import { randomBytes } from 'node:crypto';
 import type { KitFile } from '../../cluster-config/index.ts';
-import { WRITTEN_AT, base64, textsOf, writtenAt } from '../../rotation/entries.ts';
-import { metadataOf } from '../../rotation/secrets/act.ts';
+import { WRITTEN_AT, base64, metadataOf, textsOf, writtenAt } from '../../rotation/index.ts';
 import { SECRETS, isKubernetesError, type Secret, type ObjectApi } from '../../kubernetes/index.ts';
 import { passwordOf } from './accounts.ts';
 import { ROOT } from './store.ts';

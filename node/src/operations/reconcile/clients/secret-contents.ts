@@ -12,10 +12,7 @@ import {
   type Pair,
   type WantedLeaf,
 } from '../../../foundation/pki/index.ts';
-import { leafFingerprint, readableCertificates } from '../../rotation/certificates.ts';
-import { canIssue, chainsTo, problemOf } from '../../rotation/checks.ts';
-import type { Policy } from '../../rotation/policy.ts';
-import type { Observed } from '../../rotation/step.ts';
+import { canIssue, chainsTo, leafFingerprint, problemOf, readableCertificates, type Observed, type Policy } from '../../rotation/index.ts';
 import type { Account } from './accounts.ts';
 
 /** etcdctl reads certificates only from files. */

@@ -2,9 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../../foundation/base/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
-import { WRITTEN_AT, base64, textsOf, writtenAt } from '../../rotation/entries.ts';
-import { annotated } from '../../rotation/secrets/act.ts';
-import { observe } from '../../rotation/secrets/observe.ts';
+import { WRITTEN_AT, annotated, base64, observe, textsOf, writtenAt } from '../../rotation/index.ts';
 import {
   RBAC_ROLES,
   SECRETS,

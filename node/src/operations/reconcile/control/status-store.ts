@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { KitFile } from '../../cluster-config/index.ts';
 import { jsonRecordIn } from '../../../foundation/platform/json-record.ts';
-import { metadataOf } from '../../rotation/secrets/act.ts';
+import { metadataOf } from '../../rotation/index.ts';
 import { kitConfigMap } from '../../kubernetes/object-names.ts';
 import { newestKit } from '../configuration.ts';
 import {

@@ -6,8 +6,7 @@ import { Client, op, type ClientOptions } from '../../../foundation/client/index
 import type { KitFile } from '../../cluster-config/index.ts';
 import { loginIn, loginSecret } from '../clients/passwords.ts';
 import { usesPasswords } from '../clients/secret-contents.ts';
-import { observe } from '../../rotation/secrets/observe.ts';
-import { textsOf } from '../../rotation/entries.ts';
+import { observe, textsOf } from '../../rotation/index.ts';
 import {
   CLIENT_PORT,
   SECRETS,

@@ -1,9 +1,8 @@
 // Reads who last had access to a cluster that is gone, from the newest state at its destination.
 import type { ArchiveCatalog } from '../../backup/archive/catalog.ts';
 import type { ArchiveSource } from '../../backup/archive/ranges.ts';
-import { dateMsOf } from '../../backup/dates.ts';
+import { Lineages, dateMsOf, type Instance } from '../../backup/index.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
-import { Lineages, type Instance } from '../../backup/lineage.ts';
 import { instanceOf, type Manifest } from '../../backup/manifest.ts';
 import type { Accounts } from '../../../foundation/wire/gen/archive.ts';
 import { plainPoint } from '../point-in-time/search.ts';

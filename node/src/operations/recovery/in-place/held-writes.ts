@@ -3,11 +3,11 @@
 // is not renewed within HOLD_MS resumes writes and drops out of the restore.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
+import { openClient, type ClusterAccess } from '../../cluster-access/index.ts';
 import { BackupError } from '../../backup/errors.ts';
 import type { Held, HoldRequest } from '../peer-port.ts';
 import type { Participant, RestorePlan } from './plan.ts';
-import { surveyMembers } from '../../backup/source.ts';
+import { surveyMembers } from '../../backup/index.ts';
 
 /** Several times the response time of a busy machine, but shorter than most client timeouts. */
 const HOLD_MS = 15_000;

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PeerPort } from '../peer-port.ts';
 import { isOwnedBy, type Manifest } from '../../backup/index.ts';
-import type { ClusterAccess } from '../../cluster-access/access.ts';
+import type { ClusterAccess } from '../../cluster-access/index.ts';
 import type { RestorePlan } from './plan.ts';
 import { KEEP_VOLUME, messageOf } from '../../../foundation/base/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
@@ -20,7 +20,7 @@ import {
   type ClusterRecord,
   type KubernetesApi,
 } from '../../kubernetes/index.ts';
-import { callUrl, textOf } from '../../../store/peer/route-client.ts';
+import { callUrl, textOf } from '../../../store/peer/index.ts';
 import { PROBE_ROUTES } from '../../../foundation/wire/probe-routes.ts';
 
 const PROBE_TIMEOUT_MS = 2_000;

@@ -1,10 +1,9 @@
 // A restore over the running cluster: builds the data, plans, asks for confirmation, then stages
 // and commits.
 import { X509Certificate, randomUUID } from 'node:crypto';
-import { highestRevision, isOwnedBy, surveyMembers } from '../../backup/index.ts';
-import { issuedRevisions } from '../../backup/issued-revisions.ts';
+import { highestRevision, isOwnedBy, issuedRevisions, surveyMembers } from '../../backup/index.ts';
 import { parseInstallation } from '../../../foundation/base/index.ts';
-import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
+import { openClient, type ClusterAccess } from '../../cluster-access/index.ts';
 import { KubernetesApi } from '../../kubernetes/index.ts';
 import { readClientState } from '../../../store/server-flags/client-state.ts';
 import { readPemFileSync } from '../../../foundation/platform/user-files.ts';

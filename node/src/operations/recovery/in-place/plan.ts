@@ -1,12 +1,12 @@
 // Plans an in-place restore: the participating members, the current state and what would be lost.
 import { formatId, messageOf } from '../../../foundation/base/index.ts';
-import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
+import { openClient, type ClusterAccess } from '../../cluster-access/index.ts';
 import { BackupError } from '../../backup/errors.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 import { isOwnedBy } from '../../backup/owner.ts';
 import { isEtcdError } from '../../../foundation/client/index.ts';
 import { PeerPort, RefusedError, type Survey } from '../peer-port.ts';
-import { surveyMembers } from '../../backup/source.ts';
+import { surveyMembers } from '../../backup/index.ts';
 
 export interface Participant {
   readonly name: string;

@@ -1,7 +1,7 @@
 // The safety backup of an in-place restore. Every acknowledged write ends up either in this backup
 // or in the cluster that keeps running.
 import { waitAtMost, messageOf } from '../../../foundation/base/index.ts';
-import type { ClusterAccess } from '../../cluster-access/access.ts';
+import type { ClusterAccess } from '../../cluster-access/index.ts';
 import type { Destination } from '../../backup/destinations/destination.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
@@ -10,8 +10,7 @@ import { realClock } from '../../../foundation/platform/real-clock.ts';
 import { HeldWrites } from './held-writes.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 import type { RestorePlan } from './plan.ts';
-import { save } from '../../backup/save.ts';
-import type { BackupSettings } from '../../backup/settings.ts';
+import { save, type BackupSettings } from '../../backup/index.ts';
 
 export const SAFETY_REASON = 'before-restore';
 /** Limits how long client writes are held. */

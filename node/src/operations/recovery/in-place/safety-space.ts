@@ -1,6 +1,5 @@
 // Space for the safety backup, on a volume that the scheduled backups keep full.
-import { compressedBytesOfCluster } from '../../backup/compressed-size.ts';
-import { BackupVolume, isOwnedBy } from '../../backup/index.ts';
+import { BackupVolume, compressedBytesOfCluster, isOwnedBy } from '../../backup/index.ts';
 import type { InPlaceTarget, Restore } from '../request.ts';
 import type { SafetySpace } from './safety-backup.ts';
 

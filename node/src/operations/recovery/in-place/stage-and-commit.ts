@@ -6,14 +6,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, isEtcdError, messageOf } from '../../../foundation/base/index.ts';
 import { RealDisk } from '../../../foundation/platform/real-disk.ts';
 import { commitStaged } from '../../../store/member-data/index.ts';
-import { openClient } from '../../cluster-access/access.ts';
+import { openClient } from '../../cluster-access/index.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import { unlessAborted } from '../../../foundation/client/retry.ts';
 import type { HeldWrites } from './held-writes.ts';
 import { slowReadMs, type Staged, type Survey } from '../peer-port.ts';
 import type { Participant, RestorePlan } from './plan.ts';
 import { saveForSafety, type SafetyOptions } from './safety-backup.ts';
-import { surveyMembers } from '../../backup/source.ts';
+import { surveyMembers } from '../../backup/index.ts';
 import type { SnapshotFile } from '../offline/snapshot-file.ts';
 
 const COMMIT_TIMEOUT_MS = 30_000;

@@ -2,12 +2,11 @@
 // etcdutl/snapshot/v3_snapshot.go, Restore). Validation runs before any write, and a later failure
 // leaves no partial directory.
 import { basename } from 'node:path';
-import { AuthRecords } from '../../../store/auth/records.ts';
+import { AuthRecords } from '../../../store/auth/index.ts';
 import { backupOf } from '../../backup/manifest.ts';
-import { retireLeases } from '../../../store/lease/lease-bucket.ts';
+import { retireLeases } from '../../../store/lease/index.ts';
 import type { DataPaths } from '../../../store/server-flags/paths.ts';
-import { assertAdvertised, plannedCluster } from '../../../store/member-data/bootstrap-plan.ts';
-import { writeRestoredMember } from '../../../store/member-data/restored-member.ts';
+import { assertAdvertised, plannedCluster, writeRestoredMember } from '../../../store/member-data/index.ts';
 import { checkFile } from '../../../store/storage/index.ts';
 import type { BackupFileOptions } from './backup-file.ts';
 import { withDecompressed } from './compressed-snapshot.ts';

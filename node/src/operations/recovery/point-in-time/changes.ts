@@ -9,7 +9,7 @@ import {
   type ArchiveSource,
   type RecoverableRange,
 } from '../../backup/archive/ranges.ts';
-import { goesBack, pointBefore, stepBackMs } from '../../backup/archive/clock-jumps.ts';
+import { goesBack, pointBefore, stepBackMs } from '../../backup/index.ts';
 import { replayLog, withBackupOpen } from './replay-log.ts';
 
 export interface Change {

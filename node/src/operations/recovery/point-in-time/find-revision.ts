@@ -2,8 +2,7 @@
 // one, so a revision lasts from its own write until the next.
 import { timestampOf } from '../../../store/apply/index.ts';
 import { historyOf } from '../../backup/archive/history.ts';
-import type { Point } from '../../backup/archive/names.ts';
-import { isWrite } from '../../backup/archive/pauses.ts';
+import { isWrite, type Point } from '../../backup/index.ts';
 import { readEntries } from '../../backup/archive/reader.ts';
 import type { Timeline } from '../../backup/archive/timeline.ts';
 import { BackupError } from '../../backup/errors.ts';

@@ -1,7 +1,7 @@
 // Tells a late upload from a leader's clock that has fallen behind. Both make a segment's upload time
 // later than its last timestamp. But only if the upload was late do the timestamps that follow show
 // the segment as not archived until then.
-import { LONGEST_IDLE_MS, type Interval } from '../../backup/archive/pauses.ts';
+import { LONGEST_IDLE_MS, type Interval } from '../../backup/index.ts';
 import type { Segment } from '../../backup/archive/timeline.ts';
 
 /** How long after its last timestamp a segment was uploaded. It is more if the clock is behind. */

@@ -1,8 +1,7 @@
 // What a restore is asked for, and the backup and log that this selects.
-import type { Point } from '../../backup/archive/names.ts';
+import type { Identity, Point } from '../../backup/index.ts';
 import type { Timeline } from '../../backup/archive/timeline.ts';
 import type { Choice } from '../../backup/catalog.ts';
-import type { Identity } from '../../backup/lineage.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 
 export interface PointChoice extends Choice {

@@ -6,7 +6,7 @@ import { SILENT_LOGGER, messageOf, sizeText } from '../../../foundation/base/ind
 import { UnsyncedDisk, realWorld } from '../../../foundation/platform/index.ts';
 import { Replay, SnapshotError, placeSnapshot, type ReplayLimit } from '../../../store/member-data/index.ts';
 import type { Entry } from '../../../foundation/wire/gen/raft.ts';
-import type { Point } from '../../backup/archive/names.ts';
+import type { Point } from '../../backup/index.ts';
 import { readEntries, type TimelineLog } from '../../backup/archive/reader.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import type { Manifest } from '../../backup/manifest.ts';

@@ -6,7 +6,7 @@ import { baseFor, withKeys, type Timeline } from '../../backup/archive/timeline.
 import { choose } from '../../backup/catalog.ts';
 import { keyIdsOf } from '../../backup/encryption.ts';
 import { isBackupError } from '../../backup/errors.ts';
-import { selectable } from '../../backup/lineage.ts';
+import { selectable } from '../../backup/index.ts';
 import { isSelectedByTime } from './find-time.ts';
 import type { PointChoice, RestorePoint } from './point.ts';
 import { Search, plainPoint } from './search.ts';

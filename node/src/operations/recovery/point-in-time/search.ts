@@ -10,11 +10,9 @@ import {
   concurrentHistories,
   wasLiveAt,
 } from '../../backup/archive/history.ts';
-import type { Point } from '../../backup/archive/names.ts';
-import { LONGEST_IDLE_MS } from '../../backup/archive/pauses.ts';
+import { LONGEST_IDLE_MS, dateWarnings, type Point } from '../../backup/index.ts';
 import { gapReason, type Timeline } from '../../backup/archive/timeline.ts';
 import { choose, skippedBackups } from '../../backup/catalog.ts';
-import { dateWarnings } from '../../backup/dates.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import { backupOf, startedAtMs, type Manifest } from '../../backup/manifest.ts';
 import { findRevision } from './find-revision.ts';

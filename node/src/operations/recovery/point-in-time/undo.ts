@@ -2,7 +2,7 @@
 // ID, which its safety backup records, so neither newer backups, nor restores that failed, nor
 // other clusters of the same name can be mistaken for it.
 import { formatId } from '../../../foundation/base/index.ts';
-import { openClient } from '../../cluster-access/access.ts';
+import { openClient } from '../../cluster-access/index.ts';
 import type { ArchiveCatalog } from '../../backup/archive/catalog.ts';
 import type { Catalog } from '../../backup/catalog.ts';
 import { BackupError } from '../../backup/errors.ts';
@@ -11,7 +11,7 @@ import { isOwnedBy, ownerText, type Owner } from '../../backup/owner.ts';
 import type { ArchiveSource } from '../../backup/archive/ranges.ts';
 import { findRestorePoint, type RestorePoint } from './restore-point.ts';
 import { SAFETY_REASON } from '../in-place/safety-backup.ts';
-import { surveyMembers } from '../../backup/source.ts';
+import { surveyMembers } from '../../backup/index.ts';
 import type { SelectedKit } from '../../cluster-config/index.ts';
 import type { InPlaceTarget } from '../request.ts';
 

@@ -6,7 +6,7 @@ import type { ArchiveSource } from '../../backup/archive/ranges.ts';
 import { assembleTimeline } from '../../backup/archive/timeline.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import type { Manifest } from '../../backup/manifest.ts';
-import { examine } from '../../backup/verify.ts';
+import { examine } from '../../backup/index.ts';
 import type { RestorePoint } from './point.ts';
 
 /**

@@ -2,12 +2,11 @@
 // each later backup.
 import { messageOf } from '../../../foundation/base/index.ts';
 import type { Replay } from '../../../store/member-data/index.ts';
-import { parseSegmentObject } from '../../backup/archive/names.ts';
+import { checkStoredData, parseSegmentObject } from '../../backup/index.ts';
 import { DamagedSegment, markDamaged } from '../../backup/archive/segment.ts';
 import { gapReason, type BaseBackup, type Timeline } from '../../backup/archive/timeline.ts';
 import { BackupError } from '../../backup/errors.ts';
 import { isHashConclusive, type Manifest } from '../../backup/manifest.ts';
-import { checkStoredData } from '../../backup/stored-data.ts';
 import {
   recoverableRanges,
   timeText,

@@ -1,7 +1,7 @@
 // A restore of selected keys: compares them with the running cluster, and writes them back as
 // transactions.
 import { surveyMembers } from '../../backup/index.ts';
-import { openClient } from '../../cluster-access/access.ts';
+import { openClient } from '../../cluster-access/index.ts';
 import { bytesFromLatin1, printable } from '../../../foundation/base/index.ts';
 import type { Client } from '../../../foundation/client/index.ts';
 import { planSafetySpace } from '../in-place/safety-space.ts';

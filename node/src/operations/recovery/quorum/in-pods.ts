@@ -5,7 +5,7 @@ import { isIPv6 } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 import { KEEP_VOLUME, parseId, present } from '../../../foundation/base/index.ts';
 import { PeerPort, type Survey } from '../peer-port.ts';
-import type { ClusterAccess } from '../../cluster-access/access.ts';
+import type { ClusterAccess } from '../../cluster-access/index.ts';
 import {
   PEER_PORT,
   PODS,
@@ -21,7 +21,7 @@ import {
   type KubernetesApi,
 } from '../../kubernetes/index.ts';
 import type { DiskSurvey } from '../../../store/integrity/index.ts';
-import { callUrl, successText } from '../../../store/peer/route-client.ts';
+import { callUrl, successText } from '../../../store/peer/index.ts';
 import { PROBE_ROUTES } from '../../../foundation/wire/probe-routes.ts';
 import { planRecovery, type RecoveryPlan } from './plan.ts';
 

@@ -1,8 +1,7 @@
 // Makes a salvaged database usable when users, roles or leases are lost, without widening access.
 import { AuthRecords, ROOT } from '../../../store/auth/index.ts';
 import { NO_LEASE, printable } from '../../../foundation/base/index.ts';
-import { Lease } from '../../../store/lease/index.ts';
-import { loadLeases, storeLease } from '../../../store/lease/lease-bucket.ts';
+import { Lease, loadLeases, storeLease } from '../../../store/lease/index.ts';
 import type { Backend } from '../../../store/storage/index.ts';
 import type { Merge } from './merge.ts';
 

@@ -14,7 +14,7 @@ import { EtcdError, type Timer } from '../../../foundation/base/index.ts';
 import type { ArchiveReportRequest } from '../../../foundation/wire/gen/archive.ts';
 import type { Entry } from '../../../foundation/wire/gen/raft.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
-import { installationOf } from '../../member-data/promotion-mark.ts';
+import { installationOf } from '../../member-data/index.ts';
 import { BINNACLE_VERSION } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 import { LogRetention } from '../background/log-retention.ts';

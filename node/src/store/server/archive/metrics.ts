@@ -4,7 +4,7 @@ import { formatId } from '../../../foundation/base/index.ts';
 import { registerGauge } from '../../telemetry/index.ts';
 import type { Archiving, ArchivingStatus } from './archiving.ts';
 import type { Member } from '../member/member.ts';
-import { promotionIn } from '../../member-data/promotion-mark.ts';
+import { promotionIn } from '../../member-data/index.ts';
 
 export function registerRoleMetrics(registry: Registry, member: Member): void {
   const { state } = member;

@@ -4,8 +4,7 @@ import { CLUSTER_REFERENCE, GrpcStatus, StatusError, installationText } from '..
 import { ArchiveService, ArchiveStatusResponse } from '../../../foundation/wire/gen/archive.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
-import { formerMembers } from '../../member-data/former-members.ts';
-import { installationOf, promotionIn } from '../../member-data/promotion-mark.ts';
+import { formerMembers, installationOf, promotionIn } from '../../member-data/index.ts';
 import type { Archiving } from './archiving.ts';
 import { stepDownAsSuperseded, stepDownFor } from './step-down.ts';
 

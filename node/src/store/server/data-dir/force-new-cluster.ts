@@ -13,8 +13,7 @@ import type { Accounts } from '../../../foundation/wire/gen/archive.ts';
 import { Metadata } from '../../../foundation/wire/gen/etcdserver.ts';
 import { EntryType, Snapshot } from '../../../foundation/wire/gen/raft.ts';
 import { replayChange } from '../member/change-members.ts';
-import { Replay } from '../../member-data/replay.ts';
-import type { RestoreWorld } from '../../member-data/restored-member.ts';
+import { Replay, type RestoreWorld } from '../../member-data/index.ts';
 import { declareCluster } from './declaration.ts';
 import { forgetJoined } from '../../member-data/joined-file.ts';
 

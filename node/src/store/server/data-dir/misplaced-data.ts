@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { codeOf, type Disk, type Logger } from '../../../foundation/base/index.ts';
 import { RealDisk, syncDirectory } from '../../../foundation/platform/real-disk.ts';
 import { ConfigError, dataPaths } from '../../server-flags/index.ts';
-import { readIfExists, writeAtomically } from '../../member-data/siblings.ts';
+import { readIfExists, writeAtomically } from '../../member-data/index.ts';
 
 /**
  * In the `member` directory of a member that was restored directly into DIR. It holds the member's

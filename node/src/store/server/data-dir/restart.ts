@@ -31,7 +31,7 @@ import { restartState, type StartState } from './start-state.ts';
 import { saveMissingSnapshotFile } from '../migration/snapshot-file.ts';
 import { adoptV2Store } from '../migration/v2-store.ts';
 import { openStores, walOptions, type OpenOptions } from './stores.ts';
-import { discardCheckpointWithoutMarker } from '../../member-data/promotion-mark.ts';
+import { discardCheckpointWithoutMarker } from '../../member-data/index.ts';
 import { FIRST_ELECTED_TERM, type EntryId } from '../../raft/index.ts';
 
 type Found = Awaited<ReturnType<typeof inspect>>;

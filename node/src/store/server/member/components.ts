@@ -16,7 +16,7 @@ import { Progress } from '../progress/progress.ts';
 import { CatchUp } from './catch-up.ts';
 import type { DiskMonitor } from './disk-monitor.ts';
 import { LinearizableReads } from './linearizable-read.ts';
-import { bootstrapEntry } from '../../member-data/bootstrap-plan.ts';
+import { bootstrapEntry } from '../../member-data/index.ts';
 import type { MemberDeps } from './member-deps.ts';
 import type { Peers } from './peers.ts';
 import type { RequestIds, Waiters } from './proposals.ts';

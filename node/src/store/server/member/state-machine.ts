@@ -37,10 +37,9 @@ import { type ServerConfig } from '../../server-flags/index.ts';
 import { changeMembers } from './change-members.ts';
 import { assertNoV2Keys } from '../migration/v2-keys.ts';
 import { adoptReceivedV2Store } from '../migration/v2-store.ts';
-import { prepareDatabase } from '../../member-data/new-database.ts';
+import { StorageVersion, prepareDatabase } from '../../member-data/index.ts';
 import type { MemberObservers } from './observers.ts';
 import type { StateEvents } from './state-events.ts';
-import { StorageVersion } from '../../member-data/storage-version.ts';
 
 /** Compactions of a larger database do not compute its hash, unless a feature gate asks for it. */
 const HASHED_UP_TO_BYTES = threshold(64 * 1024 * 1024);

@@ -15,15 +15,8 @@ import {
 import { Accounts } from '../../../foundation/wire/gen/archive.ts';
 import { encode } from '../../../foundation/wire/index.ts';
 import { PEER_ROUTES } from '../../../foundation/wire/peer-routes.ts';
-import { SnapshotError } from '../../member-data/place-snapshot.ts';
-import { readGeneration } from '../../member-data/siblings.ts';
+import { SnapshotError, commitStaged, dropStaged, readGeneration, stageRestore, stagedRestore } from '../../member-data/index.ts';
 import { WriteHold } from './write-hold.ts';
-import {
-  commitStaged,
-  dropStaged,
-  stageRestore,
-  stagedRestore,
-} from '../../member-data/staging.ts';
 
 /** The header that identifies the restore. */
 const HOLDER = 'x-binnacle-holder';

@@ -1,7 +1,7 @@
 // Chooses the leader's next step to reclaim space, as a pure function of the sizes that members
 // report.
 import type { MemberId } from '../../../foundation/base/index.ts';
-import { canShrink, isTight } from '../../member-data/sizes.ts';
+import { canShrink, isTight } from '../../member-data/index.ts';
 import type { SpaceResponse } from './messages.ts';
 
 const MEGABYTE = 1024 * 1024;

@@ -5,7 +5,7 @@ import type { StoppedPeer } from '../../../foundation/wire/member-states.ts';
 import { readMetadata } from '../../storage/index.ts';
 import { decode } from '../../../foundation/wire/index.ts';
 import { Metadata } from '../../../foundation/wire/gen/etcdserver.ts';
-import { parseInitialCluster, type ServerConfig } from '../../server-flags/config.ts';
+import { parseInitialCluster, type ServerConfig } from '../../server-flags/index.ts';
 import { dataPaths } from '../../server-flags/paths.ts';
 import { surveyMembership, DivergedError } from '../../integrity/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';

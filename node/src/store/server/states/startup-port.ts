@@ -5,10 +5,9 @@ import type { Socket } from 'node:net';
 import { messageOf, type Clock, type Logger, type Timer } from '../../../foundation/base/index.ts';
 import { STATES_PATH, type StateReport } from '../../../foundation/wire/member-states.ts';
 import { RpcServer, type HttpHandler, type HttpResponder } from '../../rpc/index.ts';
-import type { ServerConfig } from '../../server-flags/config.ts';
-import { clientAddresses } from '../../server-flags/listen-urls.ts';
+import { clientAddresses, type ServerConfig } from '../../server-flags/index.ts';
 import { bindTargetOf } from '../ports/port-check.ts';
-import { clientSecurity, type Certificates } from '../../tls/certificates.ts';
+import { clientSecurity, type Certificates } from '../../tls/index.ts';
 
 const POLL_MS = 1_000;
 // Scripts take an open port as a sign of readiness, so an ordinary start must not open it early.

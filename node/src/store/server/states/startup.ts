@@ -1,13 +1,13 @@
 // Follows a member from its start until it serves, and reports what it is waiting for.
 import type { Logger, World } from '../../../foundation/base/index.ts';
 import type { StateReport } from '../../../foundation/wire/member-states.ts';
-import type { ServerConfig } from '../../server-flags/config.ts';
+import type { ServerConfig } from '../../server-flags/index.ts';
 import { Quarantine, DivergedError } from '../../integrity/index.ts';
 import type { PeerTransport } from '../../peer/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { reportExit } from './report-exit.ts';
 import type { Member } from '../member/member.ts';
-import type { Certificates } from '../../tls/certificates.ts';
+import type { Certificates } from '../../tls/index.ts';
 import { stateReport, type Phase } from './report.ts';
 import { StartupPort } from './startup-port.ts';
 

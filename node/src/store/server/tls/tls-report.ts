@@ -3,10 +3,9 @@
 import { formatId } from '../../../foundation/base/index.ts';
 import type { PeerTransport } from '../../peer/index.ts';
 import type { TlsPolicy } from '../../server-flags/tls-policy.ts';
-import type { TlsSummary } from '../../tls/tls-material.ts';
+import type { LiveTls, TlsSummary } from '../../tls/index.ts';
 import { withoutNames, type ClientCertificates } from '../../../foundation/wire/client-certificates.ts';
 import type { Member } from '../member/member.ts';
-import type { LiveTls } from '../../tls/index.ts';
 
 export interface TlsReport {
   /** Hexadecimal, or '' until the member knows its ID. */

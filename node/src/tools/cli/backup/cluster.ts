@@ -1,10 +1,9 @@
 // Finds the cluster of a backup command from, in order: the command line, the kit's job file, the
 // local cluster in the working directory, and the static pods of a control plane node.
-import type { ClusterAccess, ClusterTls } from '../../../operations/cluster-access/access.ts';
+import type { ClusterAccess, ClusterTls } from '../../../operations/cluster-access/index.ts';
 import { kitCluster } from '../../../operations/cluster-access/kit-cluster.ts';
 import { localCluster } from '../../../operations/cluster-access/local-cluster.ts';
-import type { KitFile, SelectedKit } from '../../../operations/cluster-config/index.ts';
-import { readKitFile } from '../../../operations/cluster-config/kit-reader.ts';
+import { readKitFile, type KitFile, type SelectedKit } from '../../../operations/cluster-config/index.ts';
 import { workingDirectory } from '../../../foundation/platform/process/invocation.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import type { Flags } from '../../terminal/flags.ts';

@@ -2,7 +2,7 @@
 import { EMPTY_BYTES, bytesFromLatin1, equalBytes, printable } from '../../../foundation/base/index.ts';
 import { fieldsOf } from '../../../foundation/client/export.ts';
 import { Client } from '../../../foundation/client/index.ts';
-import { openClient } from '../../../operations/cluster-access/access.ts';
+import { openClient } from '../../../operations/cluster-access/index.ts';
 import { changedLines } from '../../console/index.ts';
 import { tunnels } from '../../../foundation/platform/tunnels.ts';
 import {

@@ -1,18 +1,8 @@
 // `binnacle backup export`: keys of the running cluster or of a backup, as NDJSON.
-import {
-  choose,
-  loadCatalog,
-  readKey,
-  readSnapshot,
-  withTemporaryMember,
-  type ArchiveCatalog,
-  type TemporaryMember,
-} from '../../../operations/backup/index.ts';
-import { selectable } from '../../../operations/backup/lineage.ts';
+import { choose, loadCatalog, readKey, readSnapshot, selectable, withTemporaryMember, type ArchiveCatalog, type TemporaryMember } from '../../../operations/backup/index.ts';
 import { exportLines } from '../../../foundation/client/export.ts';
-import { openClient } from '../../../operations/cluster-access/access.ts';
-import { plainPoint } from '../../../operations/recovery/point-in-time/search.ts';
-import { verifiedPoint } from '../../../operations/recovery/point-in-time/unverified.ts';
+import { openClient } from '../../../operations/cluster-access/index.ts';
+import { plainPoint, verifiedPoint } from '../../../operations/recovery/index.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';

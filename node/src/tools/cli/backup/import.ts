@@ -3,7 +3,7 @@ import { GrpcStatus, isEtcdError } from '../../../foundation/base/errors.ts';
 import { statusOf } from '../../../foundation/client/errors.ts';
 import type { Client } from '../../../foundation/client/index.ts';
 import { plainMessageOf } from '../../../foundation/client/plain-message.ts';
-import { openClient } from '../../../operations/cluster-access/access.ts';
+import { openClient } from '../../../operations/cluster-access/index.ts';
 import { ImportError, runImport, type ImportOptions } from '../../key-import/index.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import { YES, checkYes, isConfirmed } from '../../terminal/confirmation.ts';

@@ -1,7 +1,7 @@
 // Scheduled backups pause while a cluster serves no clients by design. Its primary has the data.
 import { isDrill } from '../../../operations/standby-state/index.ts';
 import { readStates } from '../../../foundation/client/member-pages.ts';
-import type { ClusterAccess } from '../../../operations/cluster-access/access.ts';
+import type { ClusterAccess } from '../../../operations/cluster-access/index.ts';
 import type { KitFile } from '../../../operations/cluster-config/index.ts';
 import { KubernetesApi, RecordStore, isStandby } from '../../../operations/kubernetes/index.ts';
 import type { ReportedCode } from '../../../foundation/wire/member-states.ts';

@@ -3,18 +3,10 @@
 // of a local cluster. settings.test.ts has the cases as a table.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesSamePlace } from '../../../operations/backup/destinations/place.ts';
+import { COMPRESSIONS, DEFAULT_SETTINGS, DEFAULT_WINDOW, kitDestination, namesSamePlace, type BackupSettings, type Retention } from '../../../operations/backup/index.ts';
 import { URL_FORMS } from '../../../operations/backup/destinations/urls.ts';
-import {
-  COMPRESSIONS,
-  DEFAULT_SETTINGS,
-  kitDestination,
-  type BackupSettings,
-  type Retention,
-} from '../../../operations/backup/index.ts';
-import { DEFAULT_WINDOW } from '../../../operations/backup/settings.ts';
 import { localCluster } from '../../../operations/cluster-access/local-cluster.ts';
-import { nodeBackup, type NodeBackup } from '../../../operations/kubeadm/backup-settings.ts';
+import { nodeBackup, type NodeBackup } from '../../../operations/kubeadm/index.ts';
 import type { KitBackup, KitLoosening, SelectedKit } from '../../../operations/cluster-config/index.ts';
 import { workingDirectory } from '../../../foundation/platform/process/invocation.ts';
 import { UsageError } from '../../terminal/errors.ts';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../../foundation/base/index.ts';
 import type { Login, TlsOptions } from '../../../foundation/client/index.ts';
-import { secretFiles } from '../../../operations/cluster-access/access.ts';
+import { secretFiles } from '../../../operations/cluster-access/index.ts';
 import { CLIENT_PORT, LOCAL_HOST } from '../../../operations/kubernetes/addresses.ts';
 import { readLogin } from '../../../store/server-flags/login-secret.ts';
 import { tunnels } from '../../../foundation/platform/tunnels.ts';

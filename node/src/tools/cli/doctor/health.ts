@@ -3,16 +3,7 @@ import { formatId } from '../../../foundation/base/index.ts';
 import { archiveSummary } from '../../../foundation/client/archive-summary.ts';
 import type { Member } from '../../../foundation/client/index.ts';
 import type { Comparison, Health, MemberHealth } from '../../console/index.ts';
-import type { ClusterState } from '../../status/cluster-state.ts';
-import { comparableGroups, dataFindings } from '../../status/diagnose.ts';
-import type { Finding } from '../../status/finding.ts';
-import { roleOf } from '../../status/member-notes.ts';
-import type {
-  BackupObservation,
-  EndpointObservation,
-  Observation,
-} from '../../status/observation.ts';
-import { responds } from '../../status/rejections.ts';
+import { comparableGroups, dataFindings, responds, roleOf, type BackupObservation, type ClusterState, type EndpointObservation, type Finding, type Observation } from '../../status/index.ts';
 
 export function healthOf(
   seen: Observation,

@@ -3,8 +3,7 @@ import { printable } from '../../../foundation/base/index.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { callMigration } from '../migrate/call.ts';
 import { migrationState, migrationSummary, type MigrationStatus } from '../migrate/state.ts';
-import type { Observation } from '../../status/observation.ts';
-import type { Finding } from '../../status/finding.ts';
+import type { Finding, Observation } from '../../status/index.ts';
 
 /** Undefined if the cluster has the current version and no member is set to keep an older one. */
 export async function observeMigration(

@@ -1,9 +1,9 @@
 // Reports why the member in this pod has not started. Its client port is closed, so the reason
 // comes from the probe port.
 import { podContext } from '../recover/pod-context.ts';
-import type { Finding } from '../../status/finding.ts';
+import type { Finding } from '../../status/index.ts';
 import { probeUrl } from '../../../operations/kubernetes/index.ts';
-import { callUrl, textOf } from '../../../store/peer/route-client.ts';
+import { callUrl, textOf } from '../../../store/peer/index.ts';
 import { tunnels } from '../../../foundation/platform/tunnels.ts';
 import { PROBE_ROUTES } from '../../../foundation/wire/probe-routes.ts';
 

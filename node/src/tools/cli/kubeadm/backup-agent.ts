@@ -1,7 +1,7 @@
 // `binnacle backup-agent`: the command of the backup static pod.
-import { runAgent } from '../../control-plane/agent/agent.ts';
+import { runAgent } from '../../control-plane/index.ts';
 import { kubeadmMember } from '../../../operations/kubeadm/member.ts';
-import { STATUS_FILE } from '../../../operations/kubeadm/backup-settings.ts';
+import { STATUS_FILE } from '../../../operations/kubeadm/index.ts';
 import { parseSchedule } from '../../../operations/kubernetes/schedule.ts';
 import { printable } from '../../../foundation/base/index.ts';
 import { ALLOW_UNENCRYPTED, COMPRESSION, RETENTION_FLAGS, RETIRE_KEY } from '../backup/flags.ts';

@@ -1,12 +1,12 @@
 // `binnacle recover-node`: recovers a control plane node that has lost its data directory.
 import { kubeadmMember } from '../../../operations/kubeadm/member.ts';
 import { mountProblem } from '../../../operations/kubeadm/mount.ts';
-import { nodeBackup } from '../../../operations/kubeadm/backup-settings.ts';
+import { nodeBackup } from '../../../operations/kubeadm/index.ts';
 import { boolFlag, type Flags } from '../../terminal/flags.ts';
 import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
 import { note } from '../../terminal/progress.ts';
 import { runRestore } from '../../../operations/recovery/bootstrap-from/run-restore.ts';
-import { recoverNode } from '../../control-plane/recovery.ts';
+import { recoverNode } from '../../control-plane/index.ts';
 import { readStates } from '../../../foundation/client/member-pages.ts';
 import { soleCommand } from '../../terminal/program.ts';
 import { RESTORE_FLAGS } from '../restore.ts';

@@ -1,14 +1,10 @@
 // `binnacle status` on a control plane node: the members, the archive and the last backup.
-import { openClient } from '../../../operations/cluster-access/access.ts';
+import { openClient } from '../../../operations/cluster-access/index.ts';
 import { formatId, printableLines, sizeText } from '../../../foundation/base/index.ts';
 import { archiveSummary } from '../../../foundation/client/archive-summary.ts';
-import { clusterState, isDoingItsJob } from '../../status/cluster-state.ts';
-import { diagnose } from '../../status/diagnose.ts';
-import { roleOf } from '../../status/member-notes.ts';
+import { clusterState, diagnose, findingLines, isDoingItsJob, roleOf, stateLine, type Observation } from '../../status/index.ts';
 import { isMembers, titleOf } from '../../status/names.ts';
-import type { Observation } from '../../status/observation.ts';
 import { observe, type Connection } from '../../status/observe.ts';
-import { findingLines, stateLine } from '../../status/report.ts';
 import { nodeDefaults, ownMember } from './defaults.ts';
 import { accessOf } from '../backup/cluster.ts';
 import { CLUSTER_FLAGS } from '../backup/flags.ts';

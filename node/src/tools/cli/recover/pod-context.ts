@@ -1,6 +1,6 @@
 // Reads the cluster that `binnacle recover` works on from the environment of a member pod.
 import { join } from 'node:path';
-import { secretFiles, type ClusterAccess } from '../../../operations/cluster-access/access.ts';
+import { secretFiles, type ClusterAccess } from '../../../operations/cluster-access/index.ts';
 import type { PodContext } from '../../../operations/recovery/index.ts';
 import { TLS_DIR_VARIABLE, policyIn } from '../ctl/pod-access.ts';
 

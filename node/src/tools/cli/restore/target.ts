@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import type { BackupSettings } from '../../../operations/backup/index.ts';
 import type { Login } from '../../../foundation/client/index.ts';
-import type { ClusterAccess } from '../../../operations/cluster-access/access.ts';
+import type { ClusterAccess } from '../../../operations/cluster-access/index.ts';
 import type { KitFile } from '../../../operations/cluster-config/index.ts';
 import {
   CONFLICT_POLICIES,

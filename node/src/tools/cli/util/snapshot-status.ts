@@ -7,10 +7,7 @@ import {
   textFromUtf8,
   utf8FromText,
 } from '../../../foundation/base/index.ts';
-import { ReadOnlyBackend, checkFile } from '../../../store/storage/index.ts';
-import { IndexedFields } from '../../../store/storage/mvcc/encoded.ts';
-import { RecordRun } from '../../../store/storage/backend/record-run.ts';
-import { mainAt } from '../../../store/storage/mvcc/revision.ts';
+import { IndexedFields, ReadOnlyBackend, RecordRun, checkFile, mainAt } from '../../../store/storage/index.ts';
 import { withDecompressed } from '../../../operations/recovery/offline/compressed-snapshot.ts';
 import { requireFile, type Tool } from '../../../operations/recovery/offline/world.ts';
 

@@ -2,9 +2,9 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Member } from '../../../foundation/client/index.ts';
-import { readNodeRecord, type NodeFiles, type NodeRecord } from '../../../operations/kubeadm/node-files.ts';
+import { readNodeRecord, type NodeFiles, type NodeRecord } from '../../../operations/kubeadm/index.ts';
 import { RealDisk } from '../../../foundation/platform/real-disk.ts';
-import { writeAtomically } from '../../../store/member-data/siblings.ts';
+import { writeAtomically } from '../../../store/member-data/index.ts';
 
 export async function recordMembers(files: NodeFiles, members: readonly Member[], ownId: bigint) {
   const known = readNodeRecord(files)?.peers ?? [];

@@ -2,12 +2,12 @@
 import { mkdirSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { LineCounter, parseDocument, stringify } from 'yaml';
-import { BACKUP_POD } from '../../../operations/kubeadm/backup-settings.ts';
+import { BACKUP_POD } from '../../../operations/kubeadm/index.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { writeAtomically } from '../../../foundation/platform/atomic-file.ts';
 import { readTextFileSync } from '../../../foundation/platform/user-files.ts';
-import { ConfigFileError, parseClusterConfig, positionOf } from '../../../operations/cluster-config/file.ts';
+import { ConfigFileError, parseClusterConfig, positionOf } from '../../../operations/cluster-config/index.ts';
 import { staticPodProblems } from './checks.ts';
 import { backupPod } from './manifest.ts';
 import { NODE_COMMAND } from './node-command.ts';

@@ -1,6 +1,6 @@
 // `binnacle` for a control plane node that has no Node.js. It needs only the container runtime, not
 // the API server.
-import { BACKUP_POD, STATE_DIR } from '../../../operations/kubeadm/backup-settings.ts';
+import { BACKUP_POD, STATE_DIR } from '../../../operations/kubeadm/index.ts';
 import { CONTAINER } from './manifest.ts';
 
 export const NODE_COMMAND = `#!/bin/sh

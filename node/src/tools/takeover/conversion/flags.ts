@@ -1,6 +1,6 @@
 // The variables and arguments of etcd.
 import { messageOf } from '../../../foundation/base/index.ts';
-import { OWN_FLAGS, OWN_PREFIXES } from '../../../operations/cluster-config/checks.ts';
+import { OWN_FLAGS, OWN_PREFIXES } from '../../../operations/cluster-config/index.ts';
 import { collectFlags, unknownVariables } from '../../../store/server-flags/index.ts';
 import { authTokenIn, tokenFiles, tokenSecret } from '../credentials.ts';
 import type { EtcdPod, Variable } from '../etcd-pod.ts';

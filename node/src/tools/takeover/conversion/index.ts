@@ -1,6 +1,6 @@
 // Converts an etcd to values of Binnacle's chart. Each part reads the objects as they are, carries
 // over what it can, lists what is known to have no effect, and reports everything else.
-import { VALUE_TARGETS, isBitnamiValue } from '../../../operations/cluster-config/other-charts.ts';
+import { VALUE_TARGETS, isBitnamiValue } from '../../../operations/cluster-config/index.ts';
 import {
   combined,
   isMap,

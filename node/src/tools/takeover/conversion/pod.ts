@@ -1,7 +1,7 @@
 // The pod template: where the members run, as whom, and with what.
 import { posix } from 'node:path';
 import { PROBE_PORT, SPARE_LABEL, parseQuantity } from '../../../operations/kubernetes/index.ts';
-import { autoMemory } from '../../../operations/cluster-config/quantity.ts';
+import { autoMemory } from '../../../operations/cluster-config/index.ts';
 import { tokenFiles } from '../credentials.ts';
 import type { EtcdPod } from '../etcd-pod.ts';
 import {

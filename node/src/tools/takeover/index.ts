@@ -1,0 +1,2 @@
+// Takes over an installation of Bitnami's etcd chart.
+export { takeoverCommand } from './command.ts';
