@@ -1,7 +1,10 @@
 // As a subchart, the chart honors each of Bitnami's values or lists it in the notes.
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { VERSION } from '../../node/src/operations/cluster-config/index.ts';
-import { OTHER_CHARTS, PARENT_VALUES } from '../../node/src/operations/cluster-config/other-charts.ts';
+import {
+  OTHER_CHARTS,
+  PARENT_VALUES,
+} from '../../node/src/operations/cluster-config/other-charts.ts';
 import { needsHelm, valuesAt } from './testing/helm.ts';
 import { ParentChart } from './testing/parent.ts';
 

@@ -3,7 +3,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { checkKubernetesConfig, warningsOf } from '../../node/src/operations/cluster-config/index.ts';
+import {
+  checkKubernetesConfig,
+  warningsOf,
+} from '../../node/src/operations/cluster-config/index.ts';
 import { CHART, helm, needsHelm, template, validationError, type Values } from './testing/helm.ts';
 
 const PAGE = readFileSync(

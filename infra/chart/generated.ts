@@ -5,7 +5,10 @@ import { OWN_FLAGS, OWN_PREFIXES } from '../../node/src/operations/cluster-confi
 import { CONFLICTS, POD_CONFLICTS } from '../../node/src/operations/cluster-config/conflicts.ts';
 import { KUBERNETES_FIELDS } from '../../node/src/operations/cluster-config/kubernetes-fields.ts';
 import { NO_EFFECT } from '../../node/src/operations/cluster-config/no-effect.ts';
-import { OTHER_CHARTS, PARENT_VALUES } from '../../node/src/operations/cluster-config/other-charts.ts';
+import {
+  OTHER_CHARTS,
+  PARENT_VALUES,
+} from '../../node/src/operations/cluster-config/other-charts.ts';
 import { OWN_POD_FIELDS } from '../../node/src/operations/cluster-config/pod-spec.ts';
 import { VERBATIM_KEYS } from '../../node/src/operations/cluster-config/verbatim-keys.ts';
 import { alertsIn } from '../objects/alerts.ts';

@@ -2,7 +2,11 @@
 // names.
 import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { CLIENT_PORT, podHosts, serviceHost } from '../../node/src/operations/kubernetes/addresses.ts';
+import {
+  CLIENT_PORT,
+  podHosts,
+  serviceHost,
+} from '../../node/src/operations/kubernetes/addresses.ts';
 import { warningsOf } from '../../node/src/operations/cluster-config/index.ts';
 import { memberAccess } from '../objects/access.ts';
 import type { ClusterSetup } from '../objects/index.ts';

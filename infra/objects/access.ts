@@ -1,9 +1,15 @@
 // RBAC for members, the reconciler and the backup job. Each gets only the verbs it uses,
 // restricted by resource name where Kubernetes allows it.
 import { providedSecrets } from '../../node/src/operations/cluster-config/provided-secrets.ts';
-import { issuedSecretName, reissuedSecretName } from '../../node/src/operations/kubernetes/kit-clients.ts';
+import {
+  issuedSecretName,
+  reissuedSecretName,
+} from '../../node/src/operations/kubernetes/kit-clients.ts';
 import { progressSecret } from '../../node/src/operations/kubernetes/progress-secret.ts';
-import { fallbackJobName, trialPodName } from '../../node/src/operations/kubernetes/rollout-fields.ts';
+import {
+  fallbackJobName,
+  trialPodName,
+} from '../../node/src/operations/kubernetes/rollout-fields.ts';
 import { SPARE_ORDINAL, claimOfPod } from '../../node/src/operations/kubernetes/volume-marks.ts';
 import { clientEntries, hasClients } from '../../node/src/operations/cluster-config/clients.ts';
 import { managesCa } from '../../node/src/operations/cluster-config/tls.ts';

@@ -2,7 +2,10 @@
 // every object of every test configuration.
 import { expect, it } from 'vitest';
 import { configurations } from '../chart/testing/matrix.ts';
-import { clusterSchema, type ClusterConfigInput } from '../../node/src/operations/cluster-config/index.ts';
+import {
+  clusterSchema,
+  type ClusterConfigInput,
+} from '../../node/src/operations/cluster-config/index.ts';
 import { clusterObjects } from './index.ts';
 
 /** List → fields, as Kubernetes' OpenAPI has them (x-kubernetes-list-map-keys). */

@@ -1,6 +1,9 @@
 // The resources of backup pods. They open a copy of the database, so their limits are a member's,
 // but they must fit alongside the members.
-import { quantityValue, type ClusterConfig } from '../../node/src/operations/cluster-config/index.ts';
+import {
+  quantityValue,
+  type ClusterConfig,
+} from '../../node/src/operations/cluster-config/index.ts';
 import { autoMemory } from '../../node/src/operations/cluster-config/quantity.ts';
 import { DISK, quotaSteps } from '../../node/src/operations/cluster-config/sizing.ts';
 import { withDisk } from './pods.ts';

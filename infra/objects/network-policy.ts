@@ -1,7 +1,11 @@
 // The NetworkPolicies. Only members and the kit's jobs can reach the peer port.
 import type { DestinationConfig } from '../../node/src/operations/cluster-config/destination.ts';
 import { standbySourceOf } from '../../node/src/operations/cluster-config/standby-source.ts';
-import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/operations/kubernetes/addresses.ts';
+import {
+  CLIENT_PORT,
+  PEER_PORT,
+  PROBE_PORT,
+} from '../../node/src/operations/kubernetes/addresses.ts';
 import { clientPeers } from './clients.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import type { Manifest, NetworkPeer, NetworkPort } from './manifest.ts';

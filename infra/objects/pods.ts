@@ -1,9 +1,16 @@
 // The definition that every pod is built from: the restricted security profile, the image, probes,
 // priority and mounts.
 import { PROBE_PORT } from '../../node/src/operations/kubernetes/addresses.ts';
-import { quantityValue, type ClusterConfig } from '../../node/src/operations/cluster-config/index.ts';
+import {
+  quantityValue,
+  type ClusterConfig,
+} from '../../node/src/operations/cluster-config/index.ts';
 import { imageOf, namesOf, podLabels, type Component } from './names.ts';
-import { DISK, databaseDisk, memberResources } from '../../node/src/operations/cluster-config/sizing.ts';
+import {
+  DISK,
+  databaseDisk,
+  memberResources,
+} from '../../node/src/operations/cluster-config/sizing.ts';
 import type {
   Container,
   CronJobSpec,

@@ -1,6 +1,9 @@
 // A backup that runs with the members' previous settings gets the pod that those settings define.
 import { expect, test } from 'vitest';
-import { clusterSchema, type ClusterConfigInput } from '../../node/src/operations/cluster-config/index.ts';
+import {
+  clusterSchema,
+  type ClusterConfigInput,
+} from '../../node/src/operations/cluster-config/index.ts';
 import { withPreviousSettings } from '../../node/src/operations/kubernetes/index.ts';
 import { backupCronJob, secondaryCronJob } from './jobs.ts';
 import { memberTemplate } from './stateful-set.ts';

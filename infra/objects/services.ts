@@ -1,5 +1,9 @@
 // Services for peer discovery and for clients.
-import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/operations/kubernetes/addresses.ts';
+import {
+  CLIENT_PORT,
+  PEER_PORT,
+  PROBE_PORT,
+} from '../../node/src/operations/kubernetes/addresses.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import { withoutEmpty } from '../../node/src/operations/kubernetes/without-empty.ts';
 import type { Manifest, ServicePort, Metadata } from './manifest.ts';

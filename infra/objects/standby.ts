@@ -1,8 +1,14 @@
 // What the members of a standby need to read their source's archive. Mirrors _standby.tpl.
 import { destinationOf } from '../../node/src/operations/cluster-config/destination.ts';
 import { keyFileOf } from '../../node/src/operations/cluster-config/kit-file.ts';
-import { hasStandby, standbySourceOf } from '../../node/src/operations/cluster-config/standby-source.ts';
-import { STANDBY_FROM, type KitStandbySource } from '../../node/src/operations/kubernetes/standby.ts';
+import {
+  hasStandby,
+  standbySourceOf,
+} from '../../node/src/operations/cluster-config/standby-source.ts';
+import {
+  STANDBY_FROM,
+  type KitStandbySource,
+} from '../../node/src/operations/kubernetes/standby.ts';
 import { claimAt, secretAt, type Mounted } from './backup-pod.ts';
 import { credentialsOf, identityLabels, type Credentials } from './cloud-credentials.ts';
 import { canonicalJson } from './kit-json.ts';

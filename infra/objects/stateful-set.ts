@@ -1,6 +1,9 @@
 // The members' StatefulSet. The pod template does not depend on the member count, TLS mode, CA or
 // backups, so those can change without a restart.
-import { COMMON_METADATA, OUTLIVES_RELEASE } from '../../node/src/operations/kubernetes/run-time-objects.ts';
+import {
+  COMMON_METADATA,
+  OUTLIVES_RELEASE,
+} from '../../node/src/operations/kubernetes/run-time-objects.ts';
 import {
   DEFAULT_PROOF_SECONDS,
   DEFAULT_START_TIMEOUT_SECONDS,
@@ -14,11 +17,23 @@ import {
 } from '../../node/src/operations/kubernetes/rollout-fields.ts';
 import { LEADER_ZONES } from '../../node/src/operations/kubernetes/leader-zones.ts';
 import { hasStandby } from '../../node/src/operations/cluster-config/standby-source.ts';
-import { ARCHIVES, DISCARD_SUCCESSOR, PROMOTE } from '../../node/src/operations/kubernetes/standby.ts';
+import {
+  ARCHIVES,
+  DISCARD_SUCCESSOR,
+  PROMOTE,
+} from '../../node/src/operations/kubernetes/standby.ts';
 import { STORAGE_GENERATION } from '../../node/src/operations/kubernetes/volume-marks.ts';
-import { auditFlags, compactionFlags, quotaBytes } from '../../node/src/operations/cluster-config/index.ts';
+import {
+  auditFlags,
+  compactionFlags,
+  quotaBytes,
+} from '../../node/src/operations/cluster-config/index.ts';
 import { AUDIT_POLICY, canonicalJson, jobHash } from './kit-json.ts';
-import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/operations/kubernetes/addresses.ts';
+import {
+  CLIENT_PORT,
+  PEER_PORT,
+  PROBE_PORT,
+} from '../../node/src/operations/kubernetes/addresses.ts';
 import { commonOf, metadataOf, namesOf, selectorOf } from './names.ts';
 import {
   certificateSource,
@@ -39,7 +54,11 @@ import { CHECKS_BACKUPS } from '../../node/src/operations/kubernetes/bootstrap-d
 import { withoutEmpty } from '../../node/src/operations/kubernetes/without-empty.ts';
 import { memberPlacement } from './placement.ts';
 import { sourceAccess } from './standby.ts';
-import { memberResources, quotaSteps, resourcesOf } from '../../node/src/operations/cluster-config/sizing.ts';
+import {
+  memberResources,
+  quotaSteps,
+  resourcesOf,
+} from '../../node/src/operations/cluster-config/sizing.ts';
 import type {
   ClaimTemplate,
   Container,

@@ -2,8 +2,17 @@
 import { z } from 'zod';
 import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
-import { checkKubernetesConfig, type ClusterConfig } from '../../node/src/operations/cluster-config/index.ts';
-import { choice, flag, objectName, section, text } from '../../node/src/operations/cluster-config/fields.ts';
+import {
+  checkKubernetesConfig,
+  type ClusterConfig,
+} from '../../node/src/operations/cluster-config/index.ts';
+import {
+  choice,
+  flag,
+  objectName,
+  section,
+  text,
+} from '../../node/src/operations/cluster-config/fields.ts';
 import { image } from '../../node/src/operations/cluster-config/pods.ts';
 import {
   problemsOf,

@@ -1,7 +1,11 @@
 // Describes what an update is doing and what it waits for, from the cluster's workloads and the
 // reconciler's status.
 import type { ReconcilerState } from '../../node/src/tools/kubectl/reconciler-state.ts';
-import { conditionLine, noticeLines, type Workload } from '../../node/src/operations/kubernetes/index.ts';
+import {
+  conditionLine,
+  noticeLines,
+  type Workload,
+} from '../../node/src/operations/kubernetes/index.ts';
 import { hasController } from '../objects/types.ts';
 
 const labelOf = ({ metadata }: Workload, key: string) => metadata.labels?.[key];

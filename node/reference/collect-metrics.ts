@@ -5,7 +5,10 @@ import { join } from 'node:path';
 import { Registry } from 'prom-client';
 import { NO_PROGRESS } from '../src/foundation/wire/standby-progress.ts';
 import { SILENT_LOGGER } from '../src/foundation/base/index.ts';
-import { registerMembershipMetrics, registerReplicaMetrics } from '../src/operations/pod/metrics.ts';
+import {
+  registerMembershipMetrics,
+  registerReplicaMetrics,
+} from '../src/operations/pod/metrics.ts';
 import { registerReconcilerMetrics } from '../src/operations/pod/reconciler-metrics.ts';
 import { registerOutdatedClientMetrics } from '../src/store/server/metrics/certificate-metrics.ts';
 import { registerStandbyMetrics } from '../src/store/server/states/standby-port.ts';

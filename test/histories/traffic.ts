@@ -1,6 +1,11 @@
 // The clients of each site. In every round, they write, resume a watch and hold a lock.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Client, WatchCompactedError, compare, op } from '../../node/src/foundation/client/index.ts';
+import {
+  Client,
+  WatchCompactedError,
+  compare,
+  op,
+} from '../../node/src/foundation/client/index.ts';
 import { Violation, must } from './invariants.ts';
 import { EMPTY, ancestry, describe, type Credential, type Store, type Write } from './model.ts';
 import type { Site } from './site.ts';

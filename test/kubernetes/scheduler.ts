@@ -1,7 +1,10 @@
 // An API server with the real scheduler, and nodes without kubelets for it to place member pods on.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterSchema, type ClusterConfigInput } from '../../node/src/operations/cluster-config/index.ts';
+import {
+  clusterSchema,
+  type ClusterConfigInput,
+} from '../../node/src/operations/cluster-config/index.ts';
 import { statefulSet } from '../../infra/objects/stateful-set.ts';
 import {
   KubernetesApi,

@@ -1,5 +1,9 @@
 // The keys of one seed, and a model of what a member returns for them.
-import { SortOrder, SortTarget, type RangeRequest } from '../../node/src/foundation/wire/gen/rpc.ts';
+import {
+  SortOrder,
+  SortTarget,
+  type RangeRequest,
+} from '../../node/src/foundation/wire/gen/rpc.ts';
 import type { SimRandom } from '../simulation/world/random.ts';
 import type { Tally } from '../support/tally.ts';
 

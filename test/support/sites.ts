@@ -5,7 +5,11 @@ import { get as getSecure } from 'node:https';
 import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import type { StandbyProgress } from '../../node/src/foundation/wire/standby-progress.ts';
-import { Client, optionsFromDirectory, type ClientOptions } from '../../node/src/foundation/client/index.ts';
+import {
+  Client,
+  optionsFromDirectory,
+  type ClientOptions,
+} from '../../node/src/foundation/client/index.ts';
 import { freePortRange } from '../../node/src/foundation/platform/testing/ports.ts';
 import { eventually } from '../../node/src/foundation/platform/testing/waiting.ts';
 import { scratchDirectory, serverBinary } from './paths.ts';

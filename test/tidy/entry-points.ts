@@ -28,7 +28,10 @@ export const ENTRIES = new Map([
   ['images/release/run.ts', 'npm run release'],
   ['images/binnacle/entry.ts', 'images/bundle.ts, by path'],
   ['images/bitnami/entry.ts', 'images/bundle.ts, by path'],
-  ['node/src/tools/cli/bitnami/testing/member.ts', 'node/src/tools/cli/bitnami/testing/cluster.ts, by path'],
+  [
+    'node/src/tools/cli/bitnami/testing/member.ts',
+    'node/src/tools/cli/bitnami/testing/cluster.ts, by path',
+  ],
   ['infra/index.ts', 'infra/build.ts, by path'],
   ['test/e2e/installers/stand-ins/docker-provider.ts', 'test/e2e/installers/pulumi.ts, by path'],
   ['test/e2e/installers/stand-ins/language-host.ts', 'test/e2e/installers/pulumi.ts, by path'],

@@ -1,6 +1,9 @@
 // Which keys a set of configurations leaves at their defaults, and configurations that set them.
 import { isDeepStrictEqual } from 'node:util';
-import { clusterSchema, type ClusterConfigInput } from '../../../node/src/operations/cluster-config/index.ts';
+import {
+  clusterSchema,
+  type ClusterConfigInput,
+} from '../../../node/src/operations/cluster-config/index.ts';
 import { clusterObjects } from '../../objects/index.ts';
 import { shownProperties, type JsonSchema } from '../schema.ts';
 

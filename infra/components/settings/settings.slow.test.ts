@@ -2,7 +2,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
 import { expect, test } from 'vitest';
-import { checkKubernetesConfig, clusterShape } from '../../../node/src/operations/cluster-config/index.ts';
+import {
+  checkKubernetesConfig,
+  clusterShape,
+} from '../../../node/src/operations/cluster-config/index.ts';
 import { isFullRun } from '../../../node/src/foundation/platform/testing/variants.ts';
 import { configurations } from '../../chart/testing/matrix.ts';
 import { clusterObjects, type ClusterSetup } from '../../objects/index.ts';

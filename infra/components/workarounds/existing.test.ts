@@ -2,7 +2,10 @@
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { clusterSchema, type ClusterConfigInput } from '../../../node/src/operations/cluster-config/index.ts';
+import {
+  clusterSchema,
+  type ClusterConfigInput,
+} from '../../../node/src/operations/cluster-config/index.ts';
 import { clusterObjects, type KubernetesObject } from '../../objects/index.ts';
 import { BinnacleCluster, type BinnacleClusterArgs } from '../index.ts';
 import { capture, type CaptureOptions } from '../testing/capture.ts';

@@ -1,7 +1,10 @@
 // Draws calls of the other services: maintenance, leases, locks, elections and authentication.
 import { PermissionType } from '../../../node/src/foundation/wire/gen/auth.ts';
 import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
-import { ElectionService, type LeaderKey } from '../../../node/src/foundation/wire/gen/v3election.ts';
+import {
+  ElectionService,
+  type LeaderKey,
+} from '../../../node/src/foundation/wire/gen/v3election.ts';
 import { LockService } from '../../../node/src/foundation/wire/gen/v3lock.ts';
 import type { Method } from '../../../node/src/foundation/wire/index.ts';
 import { PASSWORD } from '../../support/accounts.ts';

@@ -1,11 +1,18 @@
 // Makes the same changes under the real cert-manager and under the stand-in of the default tests,
 // and compares what each does to its Secrets.
 import assert from 'node:assert/strict';
-import { CERTIFICATES, SECRETS, type Secret } from '../../../node/src/operations/kubernetes/index.ts';
+import {
+  CERTIFICATES,
+  SECRETS,
+  type Secret,
+} from '../../../node/src/operations/kubernetes/index.ts';
 import { createAuthority } from '../../../node/src/foundation/pki/index.ts';
 import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { base64, storedLeaf } from '../../../node/src/operations/rotation/entries.ts';
-import { leafCertificate, readableCertificates } from '../../../node/src/operations/rotation/certificates.ts';
+import {
+  leafCertificate,
+  readableCertificates,
+} from '../../../node/src/operations/rotation/certificates.ts';
 import {
   CertManager,
   type CertificateSpec,

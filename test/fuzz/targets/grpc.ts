@@ -3,7 +3,10 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { StatusError } from '../../../node/src/foundation/base/errors.ts';
 import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
 import { gunzipMessage } from '../../../node/src/store/rpc/grpc/inflate.ts';
-import { MessageReader, type MessageTarget } from '../../../node/src/store/rpc/grpc/message-reader.ts';
+import {
+  MessageReader,
+  type MessageTarget,
+} from '../../../node/src/store/rpc/grpc/message-reader.ts';
 import { parseTimeout } from '../../../node/src/store/rpc/grpc/timeout.ts';
 import type { Target } from '../engine/target.ts';
 import { Parts, expectSame, expectThat } from './input.ts';

@@ -10,13 +10,23 @@ import {
   promotionError,
 } from '../../../node/src/store/apply/member-json.ts';
 import { BackupError } from '../../../node/src/operations/backup/errors.ts';
-import { backupOf, manifestText, parseManifest } from '../../../node/src/operations/backup/manifest.ts';
+import {
+  backupOf,
+  manifestText,
+  parseManifest,
+} from '../../../node/src/operations/backup/manifest.ts';
 import { errorFromResponse } from '../../../node/src/operations/kubernetes/errors.ts';
-import { KitFileError, parseKitFile } from '../../../node/src/operations/cluster-config/kit-reader.ts';
+import {
+  KitFileError,
+  parseKitFile,
+} from '../../../node/src/operations/cluster-config/kit-reader.ts';
 import { parseTlsPolicy } from '../../../node/src/store/server-flags/tls-policy.ts';
 import { parseReport } from '../../../node/src/operations/rotation/gates.ts';
 import { parsePolicy, writePolicy } from '../../../node/src/operations/rotation/policy.ts';
-import { decodeMembership, encodeMembership } from '../../../node/src/operations/pod/membership-json.ts';
+import {
+  decodeMembership,
+  encodeMembership,
+} from '../../../node/src/operations/pod/membership-json.ts';
 import { parseRecord } from '../../../node/src/operations/kubernetes/cluster-record.ts';
 import {
   jsonFromPeerReport,

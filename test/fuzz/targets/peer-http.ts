@@ -17,7 +17,10 @@ import {
   Snapshot,
   SnapshotMetadata,
 } from '../../../node/src/foundation/wire/gen/raft.ts';
-import { LeaseKeepAliveRequest, LeaseTimeToLiveRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';
+import {
+  LeaseKeepAliveRequest,
+  LeaseTimeToLiveRequest,
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { Target } from '../engine/target.ts';
 import { FakeResponse, fakeRequest } from '../support/fake-http.ts';
 import { httpRoutes } from '../../../node/src/store/peer/index.ts';

@@ -2,7 +2,10 @@
 // survive a round trip.
 import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
 import { type FrameDecoder, StreamFormatError } from '../../../node/src/store/peer/codec/frames.ts';
-import { ChunkedDecoder, parseResponseHead } from '../../../node/src/store/peer/codec/http-stream.ts';
+import {
+  ChunkedDecoder,
+  parseResponseHead,
+} from '../../../node/src/store/peer/codec/http-stream.ts';
 import {
   MessageDecoder,
   MessageEncoder,

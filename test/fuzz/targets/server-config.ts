@@ -6,7 +6,10 @@ import { join } from 'node:path';
 import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
 import { parseQuantity } from '../../../node/src/operations/kubernetes/quantity.ts';
 import { parseTlsSettings } from '../../../node/src/store/server-flags/tls-settings.ts';
-import { collectFlags, type FlagSource } from '../../../node/src/store/server-flags/collect-flags.ts';
+import {
+  collectFlags,
+  type FlagSource,
+} from '../../../node/src/store/server-flags/collect-flags.ts';
 import { parseInitialCluster } from '../../../node/src/store/server-flags/config.ts';
 import { durationMs } from '../../../node/src/store/server-flags/duration.ts';
 import { FLAG_SPECS, environmentName } from '../../../node/src/store/server-flags/flag-specs.ts';

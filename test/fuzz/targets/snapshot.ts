@@ -11,7 +11,11 @@ import {
   snapshotFileName,
 } from '../../../node/src/store/storage/snapshot/snapshot-file.ts';
 import { decode, encode } from '../../../node/src/foundation/wire/codec.ts';
-import { ConfState, Snapshot, SnapshotMetadata } from '../../../node/src/foundation/wire/gen/raft.ts';
+import {
+  ConfState,
+  Snapshot,
+  SnapshotMetadata,
+} from '../../../node/src/foundation/wire/gen/raft.ts';
 import { ChecksummedSnapshot } from '../../../node/src/foundation/wire/gen/snap.ts';
 import type { Target } from '../engine/target.ts';
 import { Parts, expectSame, expectThat, partOf } from './input.ts';

@@ -11,7 +11,11 @@ import {
   WalMismatchError,
   type WalState,
 } from '../../../node/src/store/storage/wal/index.ts';
-import { paddingOf, segmentName, writeFrameLength } from '../../../node/src/store/storage/wal/format.ts';
+import {
+  paddingOf,
+  segmentName,
+  writeFrameLength,
+} from '../../../node/src/store/storage/wal/format.ts';
 import { encode } from '../../../node/src/foundation/wire/codec.ts';
 import { Entry, HardState } from '../../../node/src/foundation/wire/gen/raft.ts';
 import { Record, Snapshot } from '../../../node/src/foundation/wire/gen/record.ts';
@@ -176,7 +180,10 @@ function seeds(): Uint8Array[] {
     state(2, 2),
     entry(2, 2, 'other'),
   ]);
-  const etcd = new URL('../../../node/src/store/storage/wal/testdata/etcd-3.7.3.wal', import.meta.url);
+  const etcd = new URL(
+    '../../../node/src/store/storage/wal/testdata/etcd-3.7.3.wal',
+    import.meta.url,
+  );
   const zero = Uint8Array.of(0, 0);
   return [
     concatBytes([zero, written, op(Op.Zeros, Uint8Array.of(40))]),

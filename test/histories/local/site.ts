@@ -1,7 +1,10 @@
 // A local cluster, operated through cluster.yaml, `binnacle` and the files that the manual lists.
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { optionsFromDirectory, type ClientOptions } from '../../../node/src/foundation/client/index.ts';
+import {
+  optionsFromDirectory,
+  type ClientOptions,
+} from '../../../node/src/foundation/client/index.ts';
 import { LAST_RELEASE, rootOf } from '../../e2e/cluster/releases.ts';
 import { serverBinary } from '../../support/paths.ts';
 import { run } from '../../support/process.ts';

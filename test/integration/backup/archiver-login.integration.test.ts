@@ -2,7 +2,11 @@
 // is enabled.
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { DEFAULT_SETTINGS, openDestination, runArchiver } from '../../../node/src/operations/backup/index.ts';
+import {
+  DEFAULT_SETTINGS,
+  openDestination,
+  runArchiver,
+} from '../../../node/src/operations/backup/index.ts';
 import type { ClusterAccess } from '../../../node/src/operations/cluster-access/access.ts';
 import { Client } from '../../../node/src/foundation/client/index.ts';
 import { startCluster } from '../../support/cluster.ts';

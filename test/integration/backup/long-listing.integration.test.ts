@@ -5,7 +5,10 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { loadArchive } from '../../../node/src/operations/backup/archive/catalog.ts';
 import type { StoredObject } from '../../../node/src/operations/backup/destinations/destination.ts';
 import { coverageOf, openDestination } from '../../../node/src/operations/backup/index.ts';
-import { DAY_SECONDS, LongArchive } from '../../../node/src/operations/recovery/testing/long-archive.ts';
+import {
+  DAY_SECONDS,
+  LongArchive,
+} from '../../../node/src/operations/recovery/testing/long-archive.ts';
 import { startStub } from './http-stub.ts';
 import { AZURE, GCS, S3, STORE_ENVIRONMENT, type Store } from './stores.ts';
 

@@ -1,5 +1,11 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { Client, compare, isEtcdError, op, StatusError } from '../../../node/src/foundation/client/index.ts';
+import {
+  Client,
+  compare,
+  isEtcdError,
+  op,
+  StatusError,
+} from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 
 let cluster: TestCluster;

@@ -1,5 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Client, Election, LeaseLostError, Mutex } from '../../../node/src/foundation/client/index.ts';
+import {
+  Client,
+  Election,
+  LeaseLostError,
+  Mutex,
+} from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 

@@ -2,7 +2,11 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { Client, UnknownOutcomeError, type Transaction } from '../../../node/src/foundation/client/index.ts';
+import {
+  Client,
+  UnknownOutcomeError,
+  type Transaction,
+} from '../../../node/src/foundation/client/index.ts';
 import { sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { BINARY } from '../../support/binary.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';

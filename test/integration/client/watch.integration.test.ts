@@ -1,5 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Client, WatchCompactedError, type WatchEvent } from '../../../node/src/foundation/client/index.ts';
+import {
+  Client,
+  WatchCompactedError,
+  type WatchEvent,
+} from '../../../node/src/foundation/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { eventually, sleep } from '../../../node/src/foundation/platform/testing/waiting.ts';
 

@@ -5,7 +5,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { extension, issue } from '../../../node/src/foundation/platform/testing/certificate-issuer.ts';
+import {
+  extension,
+  issue,
+} from '../../../node/src/foundation/platform/testing/certificate-issuer.ts';
 import { DnsServer } from '../../../node/src/foundation/platform/testing/dns-server.ts';
 import { freePorts } from '../../../node/src/foundation/platform/testing/ports.ts';
 import { Background, run } from '../../support/process.ts';

@@ -4,7 +4,11 @@ import { connect } from 'node:http2';
 import { expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../../node/src/foundation/client/index.ts';
 import { messageFrame } from '../../../node/src/store/rpc/testing/raw-client.ts';
-import { WatchCreateRequest, WatchRequest, WatchService } from '../../../node/src/foundation/wire/gen/rpc.ts';
+import {
+  WatchCreateRequest,
+  WatchRequest,
+  WatchService,
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { encode } from '../../../node/src/foundation/wire/index.ts';
 import { startCluster } from '../../support/cluster.ts';
 

@@ -3,7 +3,11 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { utf8FromText } from '../../../node/src/foundation/base/index.ts';
-import { ClusterService, KVService, MaintenanceService } from '../../../node/src/foundation/wire/gen/rpc.ts';
+import {
+  ClusterService,
+  KVService,
+  MaintenanceService,
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { Caller } from '../../support/caller.ts';
 import { startCluster, type Place, type TestCluster } from '../../support/cluster.ts';
 import type { TestMember } from '../../support/member.ts';

@@ -4,7 +4,11 @@ import { X509Certificate } from 'node:crypto';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DEFAULT_SETTINGS, openDestination, save } from '../../../node/src/operations/backup/index.ts';
+import {
+  DEFAULT_SETTINGS,
+  openDestination,
+  save,
+} from '../../../node/src/operations/backup/index.ts';
 import type { ClusterAccess } from '../../../node/src/operations/cluster-access/access.ts';
 import { kitCluster } from '../../../node/src/operations/cluster-access/kit-cluster.ts';
 import type { KitFile, KitTls } from '../../../node/src/operations/cluster-config/index.ts';

@@ -25,7 +25,11 @@ import { CertificateTask } from '../../../node/src/operations/reconcile/certific
 import { runTask } from '../../../node/src/operations/reconcile/testing/run-task.ts';
 import { problemText } from '../../../node/src/operations/reconcile/clients/accounts.ts';
 import { ISSUER_SETTINGS } from '../../../node/src/operations/rotation/testing/issuers.ts';
-import { START_MS, testClient, testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
+import {
+  START_MS,
+  testClient,
+  testKit,
+} from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { SimulatedCluster } from '../../../node/src/operations/reconcile/testing/simulated-cluster.ts';
 import { isTrusted } from '../../../node/src/operations/rotation/testing/trust.ts';
 import { TestServer } from '../../../node/src/tools/testing/index.ts';

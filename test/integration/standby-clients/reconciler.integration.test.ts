@@ -11,12 +11,19 @@ import {
   type KitClient,
 } from '../../../node/src/operations/kubernetes/index.ts';
 import { parseClientState } from '../../../node/src/store/server-flags/client-state.ts';
-import { placeholderRecord, recordData } from '../../../node/src/operations/kubernetes/cluster-record.ts';
+import {
+  placeholderRecord,
+  recordData,
+} from '../../../node/src/operations/kubernetes/cluster-record.ts';
 import { CertificateTask } from '../../../node/src/operations/reconcile/certificate-task.ts';
 import { ClientJob } from '../../../node/src/operations/reconcile/clients/job.ts';
 import { ClientTask } from '../../../node/src/operations/reconcile/clients/task.ts';
 import { textsOf } from '../../../node/src/operations/rotation/entries.ts';
-import { START_MS, testClient, testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
+import {
+  START_MS,
+  testClient,
+  testKit,
+} from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { runTask } from '../../../node/src/operations/reconcile/testing/run-task.ts';
 import { SimulatedCluster } from '../../../node/src/operations/reconcile/testing/simulated-cluster.ts';
 import { createSites, move, type Site } from '../../support/sites.ts';

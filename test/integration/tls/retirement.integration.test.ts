@@ -7,7 +7,10 @@ import { Client } from '../../../node/src/foundation/client/index.ts';
 import { readMetrics } from '../../../node/src/foundation/client/member-pages.ts';
 import type { TlsOptions } from '../../../node/src/foundation/client/options.ts';
 import { queryClientPort } from '../../../node/src/operations/reconcile/client-names.ts';
-import { Authority, type PemPair } from '../../../node/src/foundation/platform/testing/certificates.ts';
+import {
+  Authority,
+  type PemPair,
+} from '../../../node/src/foundation/platform/testing/certificates.ts';
 import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import { Writer } from '../../support/writer.ts';
 import { LiveCluster, PEER_NAME, writeUser } from './live-cluster.ts';

@@ -1,7 +1,10 @@
 // CA rotation under write load: trust both CAs, reissue the certificates, then drop the old CA.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Authority, type PemPair } from '../../../node/src/foundation/platform/testing/certificates.ts';
+import {
+  Authority,
+  type PemPair,
+} from '../../../node/src/foundation/platform/testing/certificates.ts';
 import { eventually } from '../../../node/src/foundation/platform/testing/waiting.ts';
 import {
   LiveCluster,

@@ -7,7 +7,11 @@
 // - Every deletion follows an Event that names the pod.
 // - A template that works is reached, and only then does the gate open.
 import { expect, test } from 'vitest';
-import { KubernetesError, PODS, strategyOf } from '../../../node/src/operations/kubernetes/index.ts';
+import {
+  KubernetesError,
+  PODS,
+  strategyOf,
+} from '../../../node/src/operations/kubernetes/index.ts';
 import { isAllowed } from '../../../node/src/operations/reconcile/testing/rbac.ts';
 import { BROKEN_IMAGE } from '../../../node/src/operations/reconcile/testing/simulated-volumes.ts';
 import { RUNS, Reconciler, World } from './rollout-world.ts';

@@ -2,13 +2,23 @@
 import { formatId, hexFromBytes, present } from '../../../node/src/foundation/base/index.ts';
 import { Archiver } from '../../../node/src/operations/backup/archive/archiver.ts';
 import type { ArchiveSettings } from '../../../node/src/operations/backup/archive/context.ts';
-import { ClusterSource, type MemberLink } from '../../../node/src/operations/backup/archive/source.ts';
+import {
+  ClusterSource,
+  type MemberLink,
+} from '../../../node/src/operations/backup/archive/source.ts';
 import { seal, type SealingKey } from '../../../node/src/operations/backup/encryption.ts';
 import { updateManifest } from '../../../node/src/operations/backup/manifest-store.ts';
-import { BackupError, type Destination, type Manifest } from '../../../node/src/operations/backup/index.ts';
+import {
+  BackupError,
+  type Destination,
+  type Manifest,
+} from '../../../node/src/operations/backup/index.ts';
 import { dataObject } from '../../../node/src/operations/backup/manifest.ts';
 import { manifestAt, sha256Of } from '../../../node/src/operations/backup/testing/manifests.ts';
-import { ArchiveService, type ArchiveReportRequest } from '../../../node/src/foundation/wire/gen/archive.ts';
+import {
+  ArchiveService,
+  type ArchiveReportRequest,
+} from '../../../node/src/foundation/wire/gen/archive.ts';
 import { MaintenanceService } from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { SimClient, type SimClientParts } from '../clients/index.ts';
 import { MachineClock, ProcessClock } from '../world/clock.ts';

@@ -2,7 +2,10 @@
 // the same hash, and that there was a single cluster with consistent member identities.
 import { formatId, latin1FromBytes } from '../../../node/src/foundation/base/index.ts';
 import type { KeyValue } from '../../../node/src/foundation/wire/gen/kv.ts';
-import { MaintenanceService, type HashKVResponse } from '../../../node/src/foundation/wire/gen/rpc.ts';
+import {
+  MaintenanceService,
+  type HashKVResponse,
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import { headerOf } from './responses/responses.ts';
 import type { CheckContext } from './context.ts';
 import type { FinalState, OperationRecord } from './observer.ts';

@@ -7,7 +7,11 @@ import {
   latin1FromBytes,
 } from '../../../node/src/foundation/base/index.ts';
 import { unary } from '../../../node/src/store/api/index.ts';
-import { KVService, MaintenanceService, WatchService } from '../../../node/src/foundation/wire/gen/rpc.ts';
+import {
+  KVService,
+  MaintenanceService,
+  WatchService,
+} from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { CallError } from './call-error.ts';
 import { fakeCluster, type FakeCluster } from './testing/fake-cluster.ts';
 

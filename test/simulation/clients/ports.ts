@@ -1,6 +1,11 @@
 // The clients' interfaces to the simulated world and cluster. world/ and cluster/ implement them,
 // and tests fake them.
-import type { CallContext, Clock, EtcdError, Timer } from '../../../node/src/foundation/base/index.ts';
+import type {
+  CallContext,
+  Clock,
+  EtcdError,
+  Timer,
+} from '../../../node/src/foundation/base/index.ts';
 import type { Registration } from '../../../node/src/store/api/index.ts';
 
 export interface ClientNetwork {

@@ -10,7 +10,10 @@ import {
 } from '../../../node/src/foundation/base/index.ts';
 import type { Registration } from '../../../node/src/store/api/index.ts';
 import { decodeRequest } from '../../../node/src/store/rpc/grpc/request-message.ts';
-import { RequestQueue, type QueuedMessage } from '../../../node/src/store/rpc/grpc/request-queue.ts';
+import {
+  RequestQueue,
+  type QueuedMessage,
+} from '../../../node/src/store/rpc/grpc/request-queue.ts';
 import { asStatusError } from '../../../node/src/store/rpc/grpc/status.ts';
 import { encode, encodeEach } from '../../../node/src/foundation/wire/index.ts';
 import type { ServingProcess } from './ports.ts';

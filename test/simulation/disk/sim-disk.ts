@@ -1,7 +1,10 @@
 // The disk of a simulated machine. It outlives processes, and a power failure loses what it would
 // on a real disk: unsynced content, entirely or by sector, and unsynced directory changes.
 import { CONTENT_PAGE_BYTES } from '../../../node/src/foundation/base/testing/paged-content.ts';
-import { MemoryInode, type FailedSync } from '../../../node/src/foundation/base/testing/memory-inode.ts';
+import {
+  MemoryInode,
+  type FailedSync,
+} from '../../../node/src/foundation/base/testing/memory-inode.ts';
 import { DiskError, MemoryTree } from '../../../node/src/foundation/base/testing/memory-tree.ts';
 import type { Disk } from '../../../node/src/foundation/base/index.ts';
 import type { SimRandom } from '../world/random.ts';

@@ -1,6 +1,11 @@
 // Rules for a member whose vote, snapshot or apply loop lags behind its messages.
 import { describe, expect, test } from 'vitest';
-import { Entry, EntryType, ConfState, Snapshot } from '../../../node/src/foundation/wire/gen/raft.ts';
+import {
+  Entry,
+  EntryType,
+  ConfState,
+  Snapshot,
+} from '../../../node/src/foundation/wire/gen/raft.ts';
 import { lead, replicaWith, sync, tell, tick } from './replica.ts';
 import { A, add, append, B, C, campaignsIn, EMPTY, only, readRequest, SELF } from './script.ts';
 

@@ -1,6 +1,11 @@
 // One real member on a simulated disk and clock, whose peers are played by the test. Tests see its
 // messages, its files and its responses to clients, and nothing of how it replicates.
-import { formatId, present, utf8FromText, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import {
+  formatId,
+  present,
+  utf8FromText,
+  type MemberId,
+} from '../../../node/src/foundation/base/index.ts';
 import { SILENT_LOGGER } from '../../../node/src/foundation/base/logger.ts';
 import { buildConfig, clusterIdOf } from '../../../node/src/store/server-flags/index.ts';
 import {

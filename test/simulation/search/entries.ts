@@ -1,5 +1,9 @@
 // The entries of the search, and the member list and the snapshot that a sequence of them yields.
-import { confStateOf, entryRequest, type ClusterMember } from '../../../node/src/store/apply/index.ts';
+import {
+  confStateOf,
+  entryRequest,
+  type ClusterMember,
+} from '../../../node/src/store/apply/index.ts';
 import type { MemberId } from '../../../node/src/foundation/base/index.ts';
 import type { EntryId } from '../../../node/src/store/raft/index.ts';
 import { confChangeOf } from '../../../node/src/store/server/member/member-change.ts';

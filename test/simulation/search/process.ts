@@ -1,6 +1,11 @@
 // One run of a member's process: the real start-up decisions, replica and proposal queue. It holds no
 // closures over its own state, so that `copyOf` can copy it.
-import { assert, SILENT_LOGGER, type Clock, type MemberId } from '../../../node/src/foundation/base/index.ts';
+import {
+  assert,
+  SILENT_LOGGER,
+  type Clock,
+  type MemberId,
+} from '../../../node/src/foundation/base/index.ts';
 import { FakeClock } from '../../../node/src/foundation/base/testing/fake-clock.ts';
 import { Replica, type DiskWrite, type ReplicaHost } from '../../../node/src/store/raft/index.ts';
 import {

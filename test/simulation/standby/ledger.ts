@@ -1,7 +1,11 @@
 // Clients that know every site, what they were told, and the invariants of docs/design/standby.md.
 // Each write creates a key of its own, so a cluster's keys and their revisions are its history.
 import { isDeepStrictEqual } from 'node:util';
-import { formatId, latin1FromBytes, utf8FromText } from '../../../node/src/foundation/base/index.ts';
+import {
+  formatId,
+  latin1FromBytes,
+  utf8FromText,
+} from '../../../node/src/foundation/base/index.ts';
 import { isDrill, type Promotion } from '../../../node/src/operations/standby-state/index.ts';
 import type { Member } from '../../../node/src/store/server/index.ts';
 import { KVService, PutRequest } from '../../../node/src/foundation/wire/gen/rpc.ts';

@@ -1,5 +1,9 @@
 // Calls the handlers of simulated members directly, as a client that never retries.
-import { messageOf, utf8FromText, type CallContext } from '../../../node/src/foundation/base/index.ts';
+import {
+  messageOf,
+  utf8FromText,
+  type CallContext,
+} from '../../../node/src/foundation/base/index.ts';
 import * as rpc from '../../../node/src/foundation/wire/gen/rpc.ts';
 import type { Host } from '../cluster/host.ts';
 import { Story } from './story.ts';

@@ -41,7 +41,13 @@ export { dateMsOf, dateWarnings } from './dates.ts';
 export { DEFAULT_WINDOW } from './settings.ts';
 export { NO_STATUS, statusAfter, type StatusSink } from './status.ts';
 export { compressedBytesOf, compressedBytesOfCluster } from './compressed-size.ts';
-export { ORDINARY_SKEW_MS, SUSPECT_LAG_MS, goesBack, pointBefore, stepBackMs } from './archive/clock-jumps.ts';
+export {
+  ORDINARY_SKEW_MS,
+  SUSPECT_LAG_MS,
+  goesBack,
+  pointBefore,
+  stepBackMs,
+} from './archive/clock-jumps.ts';
 export { namesSamePlace } from './destinations/place.ts';
 export { examine } from './verify.ts';
 export { checkStoredData } from './stored-data.ts';

@@ -1,7 +1,11 @@
 // Audit log settings (docs/tasks/audit-logging.md).
 import { posix } from 'node:path';
 import { z } from 'zod';
-import { AUDIT_LEVELS, AUDIT_VERBS, DEFAULT_AUDIT_POLICY } from '../../store/server-flags/audit-policy.ts';
+import {
+  AUDIT_LEVELS,
+  AUDIT_VERBS,
+  DEFAULT_AUDIT_POLICY,
+} from '../../store/server-flags/audit-policy.ts';
 import { choice, section, text, wholeNumber } from './fields.ts';
 
 export const STANDARD_OUTPUT = 'stdout';

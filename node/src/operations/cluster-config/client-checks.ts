@@ -1,5 +1,11 @@
 // Checks of `clients` that span several keys. The chart repeats them in _client-checks.tpl.
-import { SECRET_ITEMS, issuedSecretName, reissuedSecretName, type KitClient, type KitPermission } from '../kubernetes/index.ts';
+import {
+  SECRET_ITEMS,
+  issuedSecretName,
+  reissuedSecretName,
+  type KitClient,
+  type KitPermission,
+} from '../kubernetes/index.ts';
 import { when, type KeyProblem } from './backup-checks.ts';
 import { providedSecrets } from './provided-secrets.ts';
 import type { ClusterConfig } from './shape.ts';

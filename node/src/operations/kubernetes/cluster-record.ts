@@ -2,7 +2,12 @@
 // StatefulSet holds, so that an empty disk never bootstraps a second one. Creation is atomic, so
 // only one pod can bootstrap.
 import { hash, randomBytes } from 'node:crypto';
-import { formatId, parseId, type ClusterId, type Installation } from '../../foundation/base/index.ts';
+import {
+  formatId,
+  parseId,
+  type ClusterId,
+  type Installation,
+} from '../../foundation/base/index.ts';
 import type { StandbyState } from '../standby-state/index.ts';
 import type { KubernetesApi, ObjectName } from './api.ts';
 import { isBackupHold, type BackupHold } from './bootstrap-deployment.ts';

@@ -3,7 +3,13 @@ import type { Agent as PlainAgent } from 'node:http';
 import { Agent } from 'node:https';
 import { finished } from 'node:stream/promises';
 import { messageOf } from '../../foundation/base/index.ts';
-import { BodyTooLargeError, http, readText, requestTo, responseTo } from '../../foundation/platform/http.ts';
+import {
+  BodyTooLargeError,
+  http,
+  readText,
+  requestTo,
+  responseTo,
+} from '../../foundation/platform/http.ts';
 import type { ApiServerAccess, Credentials } from './access.ts';
 import { KubernetesError } from './errors.ts';
 

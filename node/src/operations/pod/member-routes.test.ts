@@ -1,7 +1,12 @@
 // Pods of earlier versions parse these responses.
 import { expect, test } from 'vitest';
 import { EtcdError, textFromUtf8, utf8FromText } from '../../foundation/base/index.ts';
-import { bufferedRequest, dispatch, endpointFor, type EndpointRequest } from '../../store/peer/index.ts';
+import {
+  bufferedRequest,
+  dispatch,
+  endpointFor,
+  type EndpointRequest,
+} from '../../store/peer/index.ts';
 import type { Member } from '../../store/server/index.ts';
 import { memberEndpoints } from './member-routes.ts';
 

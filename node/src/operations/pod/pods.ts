@@ -2,7 +2,11 @@
 import { createServer } from 'node:net';
 import type { ClusterMember } from '../../store/apply/index.ts';
 import { CLIENT_PORT, PEER_PORT, podHost, probeUrl } from '../kubernetes/index.ts';
-import { ConfigError, type KubernetesConfig, type ServerConfig } from '../../store/server-flags/index.ts';
+import {
+  ConfigError,
+  type KubernetesConfig,
+  type ServerConfig,
+} from '../../store/server-flags/index.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 export type Scheme = 'http' | 'https';

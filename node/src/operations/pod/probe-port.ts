@@ -1,7 +1,12 @@
 // Serves kubelet probes and metrics from the moment the process starts, so that a waiting pod can
 // report why. Only readiness depends on other members.
 import type { Clock, Logger } from '../../foundation/base/index.ts';
-import { RpcServer, type HttpHandler, type HttpRequest, type HttpResponder } from '../../store/rpc/index.ts';
+import {
+  RpcServer,
+  type HttpHandler,
+  type HttpRequest,
+  type HttpResponder,
+} from '../../store/rpc/index.ts';
 import { PROBE_PORT, type PodReport } from '../kubernetes/index.ts';
 import { EMPTY_BYTES } from '../../foundation/base/text.ts';
 import {

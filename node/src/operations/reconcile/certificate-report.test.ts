@@ -2,7 +2,12 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { KitFile } from '../cluster-config/index.ts';
 import { PODS, STATEFUL_SETS, podHost, podHosts } from '../kubernetes/index.ts';
-import { createAuthority, issueLeaf, readAuthority, type Pair } from '../../foundation/pki/index.ts';
+import {
+  createAuthority,
+  issueLeaf,
+  readAuthority,
+  type Pair,
+} from '../../foundation/pki/index.ts';
 import { withRemarks } from './certificate-report.ts';
 import { ROLES, wantedLeaves, type Role } from '../rotation/names.ts';
 import { observe } from '../rotation/secrets/observe.ts';

@@ -1,6 +1,21 @@
 // The task for certificates and the TLS policy: observe, plan, check the gate, and act.
 import type { KitFile } from '../cluster-config/index.ts';
-import { ROTATION_DONE, act, eventOf, leafFingerprint, observe, plan, reviewCertificates, shortfalls, textOf, type Action, type PlanInput, type Reports, type Snapshot, type Step } from '../rotation/index.ts';
+import {
+  ROTATION_DONE,
+  act,
+  eventOf,
+  leafFingerprint,
+  observe,
+  plan,
+  reviewCertificates,
+  shortfalls,
+  textOf,
+  type Action,
+  type PlanInput,
+  type Reports,
+  type Snapshot,
+  type Step,
+} from '../rotation/index.ts';
 import { closeUntilFirstPass } from './clients/first-start.ts';
 import { probeIntervalMs, validityOf, withRemarks } from './certificate-report.ts';
 import { ClientGrace, graceMs, type GraceDeps } from './client-grace.ts';

@@ -2,7 +2,10 @@ import { X509Certificate } from 'node:crypto';
 import { expect, test, vi } from 'vitest';
 import { fingerprintOf } from '../../foundation/pki/pem.ts';
 import { Authority } from '../../foundation/platform/testing/certificates.ts';
-import { withoutNames, type ClientCertificates } from '../../foundation/wire/client-certificates.ts';
+import {
+  withoutNames,
+  type ClientCertificates,
+} from '../../foundation/wire/client-certificates.ts';
 import { withClientNames, type QueryClientPort } from './client-names.ts';
 import { parseReport } from '../rotation/gates.ts';
 

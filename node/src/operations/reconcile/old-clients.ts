@@ -1,7 +1,11 @@
 // Decides from the members' reports whether an old CA may be retired, and names the clients that
 // need it.
 import { ageText } from '../../foundation/base/index.ts';
-import { clientName, outdatedText, type OutdatedClient } from '../../foundation/wire/client-certificates.ts';
+import {
+  clientName,
+  outdatedText,
+  type OutdatedClient,
+} from '../../foundation/wire/client-certificates.ts';
 import type { ClientWait, Reports } from '../rotation/index.ts';
 import { STOPPED, deferred, progressing, type Outcome } from './task.ts';
 

@@ -1,7 +1,20 @@
 // A fixed point in time, or another cluster's backups, in bootstrap.from apply once: the setting
 // stays in the configuration, and applying it again after a later loss would discard everything
 // that the cluster has backed up since.
-import { bootstrapMarker, dateMsOf, isBackupError, isOwnedBy, listMarkers, loadCatalog, openDestination, ownerText, startedAtMs, unlessImmutable, type Destination, type Owner } from '../backup/index.ts';
+import {
+  bootstrapMarker,
+  dateMsOf,
+  isBackupError,
+  isOwnedBy,
+  listMarkers,
+  loadCatalog,
+  openDestination,
+  ownerText,
+  startedAtMs,
+  unlessImmutable,
+  type Destination,
+  type Owner,
+} from '../backup/index.ts';
 
 const TOLERATED_SKEW_MS = 10 * 60_000;
 

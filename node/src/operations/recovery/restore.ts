@@ -1,7 +1,17 @@
 // A restore, from top to bottom: list the destination, select a point, and write that point to one
 // of three targets. Each target shows its plan before it changes anything. docs/design/backup.md
 // describes the steps.
-import { identifyCluster, isBackupError, isOwnedBy, loadArchive, ownerText, requirePrimary, type ArchiveCatalog, type Identity, type Owner } from '../backup/index.ts';
+import {
+  identifyCluster,
+  isBackupError,
+  isOwnedBy,
+  loadArchive,
+  ownerText,
+  requirePrimary,
+  type ArchiveCatalog,
+  type Identity,
+  type Owner,
+} from '../backup/index.ts';
 import { newerUnderOtherName } from '../backup/catalog.ts';
 import { openClient, type ClusterAccess } from '../cluster-access/index.ts';
 import { restoreOverCluster } from './in-place/over-cluster.ts';

@@ -1,7 +1,12 @@
 // Validates certificates from any issuer.
 import { type X509Certificate } from 'node:crypto';
 import { messageOf } from '../../foundation/base/index.ts';
-import { missingNames, missingUsages, type Pair, type WantedLeaf } from '../../foundation/pki/index.ts';
+import {
+  missingNames,
+  missingUsages,
+  type Pair,
+  type WantedLeaf,
+} from '../../foundation/pki/index.ts';
 import { privateKeyOf } from '../../foundation/platform/crypto/pem-keys.ts';
 import { namesText } from '../../foundation/platform/x509/names.ts';
 import { pathOf } from '../../foundation/platform/x509/path.ts';

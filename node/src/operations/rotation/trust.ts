@@ -2,7 +2,11 @@
 // is stored with the TLS policy, so that no issuer and no old copy of a Secret can change it.
 import { createHash, type X509Certificate } from 'node:crypto';
 import { z } from 'zod';
-import { mergeRetirements, type OldCas, type Retirements } from '../../store/server-flags/tls-policy.ts';
+import {
+  mergeRetirements,
+  type OldCas,
+  type Retirements,
+} from '../../store/server-flags/tls-policy.ts';
 import { bundleOf, fingerprintOf } from '../../foundation/pki/index.ts';
 import { jsonRecordIn } from '../../foundation/platform/json-record.ts';
 import { hasCa, idOf, newestCopies, readableCertificates, type Leaves } from './certificates.ts';

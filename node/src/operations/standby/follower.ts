@@ -1,6 +1,9 @@
 // Keeps one member's copy current with the source's archive, and reports how far it is.
 import { IDLE_TIMESTAMP_MS } from '../../store/apply/index.ts';
-import { DESTINATION_SILENCE_MS, type StandbyProgress } from '../../foundation/wire/standby-progress.ts';
+import {
+  DESTINATION_SILENCE_MS,
+  type StandbyProgress,
+} from '../../foundation/wire/standby-progress.ts';
 import { messageOf, type PromotionMark } from '../../foundation/base/index.ts';
 import type { CopyPosition, Followed } from '../standby-state/index.ts';
 import { loadArchive } from '../backup/archive/catalog.ts';

@@ -1,5 +1,10 @@
 // The Auth service: users, roles and permissions.
-import { GrpcStatus, StatusError, type CallContext, utf8FromText } from '../../foundation/base/index.ts';
+import {
+  GrpcStatus,
+  StatusError,
+  type CallContext,
+  utf8FromText,
+} from '../../foundation/base/index.ts';
 import {
   AuthService,
   type AuthUserAddRequest,

@@ -3,7 +3,11 @@
 // several defects is rejected for the same one as in etcd.
 import { clusterVersionOf, EtcdError } from '../../foundation/base/index.ts';
 import { DowngradeInfoSetRequest } from '../../foundation/wire/gen/membership.ts';
-import { DowngradeAction, DowngradeResponse, type DowngradeRequest } from '../../foundation/wire/gen/rpc.ts';
+import {
+  DowngradeAction,
+  DowngradeResponse,
+  type DowngradeRequest,
+} from '../../foundation/wire/gen/rpc.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 
 /**

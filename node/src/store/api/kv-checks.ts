@@ -3,7 +3,12 @@
 import { arrangementOf } from '../apply/index.ts';
 import { EtcdError, GrpcStatus, NO_LEASE, StatusError } from '../../foundation/base/index.ts';
 import { SortOrder, SortTarget } from '../../foundation/wire/gen/rpc.ts';
-import type { PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../foundation/wire/gen/rpc.ts';
+import type {
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  TxnRequest,
+} from '../../foundation/wire/gen/rpc.ts';
 import { hasWriteConflict } from './write-conflicts.ts';
 
 const SORT_ORDERS: readonly number[] = Object.values(SortOrder);

@@ -1,6 +1,12 @@
 // v3lock and v3election with several concurrent clients.
 import { describe, expect, test } from 'vitest';
-import { EtcdError, GrpcStatus, StatusError, textFromUtf8, utf8FromText } from '../../foundation/base/index.ts';
+import {
+  EtcdError,
+  GrpcStatus,
+  StatusError,
+  textFromUtf8,
+  utf8FromText,
+} from '../../foundation/base/index.ts';
 import type {
   CampaignRequest,
   CampaignResponse,

@@ -1,6 +1,10 @@
 // A service is registered with the RPC server as a list of methods and their handlers. The helpers
 // below check the message types and then erase them, because the server treats all messages alike.
-import type { BidiStreamHandler, ServerStreamHandler, UnaryHandler } from '../../foundation/base/call.ts';
+import type {
+  BidiStreamHandler,
+  ServerStreamHandler,
+  UnaryHandler,
+} from '../../foundation/base/call.ts';
 import type { Method } from '../../foundation/wire/codec.ts';
 
 interface Erased<Kind extends string, Handler> {

@@ -1,7 +1,12 @@
 // The KV, Cluster, Maintenance and Health services as clients see them, on a member without raft.
 import { createHash } from 'node:crypto';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { EtcdError, SILENT_LOGGER, concatBytes, utf8FromText } from '../../foundation/base/index.ts';
+import {
+  EtcdError,
+  SILENT_LOGGER,
+  concatBytes,
+  utf8FromText,
+} from '../../foundation/base/index.ts';
 import { Alarms, Quota } from '../apply/index.ts';
 import { MemoryBackend } from '../storage/mvcc/testing/memory-backend.ts';
 import {
@@ -23,7 +28,11 @@ import {
   type StatusResponse,
   type TxnResponse,
 } from '../../foundation/wire/gen/rpc.ts';
-import { HealthCheckRequest, ServingStatus, type HealthCheckResponse } from '../../foundation/wire/gen/health.ts';
+import {
+  HealthCheckRequest,
+  ServingStatus,
+  type HealthCheckResponse,
+} from '../../foundation/wire/gen/health.ts';
 import { clusterService } from './cluster.ts';
 import { HealthStatus, healthService } from './grpc-health.ts';
 import { kvService } from './kv.ts';

@@ -1,8 +1,16 @@
 // Measures a watch response and a keep-alive, from the hub or the lease table to the encoded bytes.
-import { MessageBlock, type CallContext, type ResponseStream } from '../../foundation/base/index.ts';
+import {
+  MessageBlock,
+  type CallContext,
+  type ResponseStream,
+} from '../../foundation/base/index.ts';
 import type { Benchmarks } from '../../foundation/base/testing/benchmark.ts';
 import { Event, EventType, KeyValue } from '../../foundation/wire/gen/kv.ts';
-import { LeaseKeepAliveRequest, WatchCreateRequest, WatchRequest } from '../../foundation/wire/gen/rpc.ts';
+import {
+  LeaseKeepAliveRequest,
+  WatchCreateRequest,
+  WatchRequest,
+} from '../../foundation/wire/gen/rpc.ts';
 import { leaseService } from './lease.ts';
 import type { Registration } from './registration.ts';
 import { FakeCall, FakeRequests, settle } from './testing/fake-call.ts';

@@ -7,7 +7,12 @@ import {
   type ResultSize,
 } from '../apply/index.ts';
 import { ANONYMOUS } from '../auth/index.ts';
-import { FairQueue, type CallContext, type Clock, type HandlerResult } from '../../foundation/base/index.ts';
+import {
+  FairQueue,
+  type CallContext,
+  type Clock,
+  type HandlerResult,
+} from '../../foundation/base/index.ts';
 import type { InternalRaftRequest } from '../../foundation/wire/gen/raft-internal.ts';
 import { proposeAndRelease, type WithHeader } from './applied.ts';
 import type { MemberApi } from './member-api.ts';

@@ -2,7 +2,12 @@
 // log all work from this list.
 import { EMPTY_BYTES, type KeyRange } from '../../foundation/base/index.ts';
 import type { InternalRaftRequest } from '../../foundation/wire/gen/raft-internal.ts';
-import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../foundation/wire/gen/rpc.ts';
+import type {
+  DeleteRangeRequest,
+  PutRequest,
+  RequestOp,
+  TxnRequest,
+} from '../../foundation/wire/gen/rpc.ts';
 
 export type Branch = 'success' | 'failure';
 

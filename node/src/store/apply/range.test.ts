@@ -1,7 +1,12 @@
 // Ranges and comparisons of many keys: their results, and how much they read and decode.
 import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
-import { compareBytes, concatBytes, hexFromBytes, utf8FromText } from '../../foundation/base/index.ts';
+import {
+  compareBytes,
+  concatBytes,
+  hexFromBytes,
+  utf8FromText,
+} from '../../foundation/base/index.ts';
 import { StoreState } from '../storage/mvcc/state.ts';
 import { KeyValue } from '../../foundation/wire/gen/kv.ts';
 import * as rpc from '../../foundation/wire/gen/rpc.ts';

@@ -2,7 +2,12 @@
 // stored bytes are passed on undecoded, unless the request sorts by value.
 import { runToCompletion, type Steps } from '../../foundation/base/index.ts';
 import type { CursorOptions, EncodedSink, ReadAhead } from '../storage/index.ts';
-import { RangeResponse, SortOrder, SortTarget, type RangeRequest } from '../../foundation/wire/gen/rpc.ts';
+import {
+  RangeResponse,
+  SortOrder,
+  SortTarget,
+  type RangeRequest,
+} from '../../foundation/wire/gen/rpc.ts';
 import { headerAt } from './header.ts';
 import { DECODED_KEYS, ResultKeys } from './result-keys.ts';
 import type { ReadView, WriteView } from './store-view.ts';

@@ -1,6 +1,12 @@
 // Estimates the memory that a member needs for the keys that a request returns. A short request can
 // return the whole database, and a transaction can return it many times over.
-import { compareBytes, equalBytes, pushAll, type LeaseId, type KeyRange } from '../../foundation/base/index.ts';
+import {
+  compareBytes,
+  equalBytes,
+  pushAll,
+  type LeaseId,
+  type KeyRange,
+} from '../../foundation/base/index.ts';
 import { VERY_FEW_KEYS, keyRange, type MvccStore } from '../storage/index.ts';
 import type { InternalRaftRequest } from '../../foundation/wire/gen/raft-internal.ts';
 import {

@@ -5,7 +5,13 @@ import { EtcdError, NO_LEASE, type Steps } from '../../foundation/base/index.ts'
 import { checkRetained } from '../storage/index.ts';
 import { KeyValue } from '../../foundation/wire/gen/kv.ts';
 import { CompareTarget, ResponseOp } from '../../foundation/wire/gen/rpc.ts';
-import type { Compare, PutRequest, RequestOp, TxnRequest, TxnResponse } from '../../foundation/wire/gen/rpc.ts';
+import type {
+  Compare,
+  PutRequest,
+  RequestOp,
+  TxnRequest,
+  TxnResponse,
+} from '../../foundation/wire/gen/rpc.ts';
 import { decode } from '../../foundation/wire/index.ts';
 import { holds } from './compare.ts';
 import { headerAt } from './header.ts';

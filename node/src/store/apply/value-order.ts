@@ -1,5 +1,11 @@
 // Sorts a range by value, the one order that the index cannot provide.
-import { EMPTY_BYTES, Selection, Slab, compareBytes, copyBytes } from '../../foundation/base/index.ts';
+import {
+  EMPTY_BYTES,
+  Selection,
+  Slab,
+  compareBytes,
+  copyBytes,
+} from '../../foundation/base/index.ts';
 import { latin1FromRange, textOrder, type Order, type Steps } from '../../foundation/base/index.ts';
 import type { EncodedSink, RangeCursor, ReadAhead } from '../storage/index.ts';
 import { KeyValue } from '../../foundation/wire/gen/kv.ts';

@@ -1,7 +1,13 @@
 // Computes the records that a request to change a user or role replaces. Nothing is written here,
 // so a rejected request leaves no trace.
 import { EMPTY_BYTES, EtcdError, GrpcStatus, StatusError } from '../../foundation/base/index.ts';
-import { bytesFromBase64, compareBytes, equalBytes, present, utf8FromText } from '../../foundation/base/index.ts';
+import {
+  bytesFromBase64,
+  compareBytes,
+  equalBytes,
+  present,
+  utf8FromText,
+} from '../../foundation/base/index.ts';
 import type { Role, User } from '../../foundation/wire/gen/auth.ts';
 import type { InternalRaftRequest } from '../../foundation/wire/gen/raft-internal.ts';
 import { ROOT } from './identity.ts';

@@ -1,6 +1,11 @@
 // Users, roles and enabling authentication. test/conformance/auth compares the results with etcd.
 import { beforeEach, expect, test } from 'vitest';
-import { EMPTY_BYTES, EtcdError, SILENT_LOGGER, utf8FromText } from '../../foundation/base/index.ts';
+import {
+  EMPTY_BYTES,
+  EtcdError,
+  SILENT_LOGGER,
+  utf8FromText,
+} from '../../foundation/base/index.ts';
 import { FakeClock } from '../../foundation/base/testing/fake-clock.ts';
 import { MemoryBackend } from '../storage/mvcc/testing/memory-backend.ts';
 import { PermissionType } from '../../foundation/wire/gen/auth.ts';

@@ -1,7 +1,13 @@
 // Stores authentication data in exactly etcd's format (server/storage/schema/auth*.go): authpb
 // messages by name in `authUsers` and `authRoles`, and the enabled flag and auth revision in
 // `auth`.
-import { EMPTY_BYTES, EtcdError, copyBytes, textFromUtf8, utf8FromText } from '../../foundation/base/index.ts';
+import {
+  EMPTY_BYTES,
+  EtcdError,
+  copyBytes,
+  textFromUtf8,
+  utf8FromText,
+} from '../../foundation/base/index.ts';
 import type { RecordBucket } from '../storage/index.ts';
 import { decode, encode, type Codec } from '../../foundation/wire/index.ts';
 import type { Accounts } from '../../foundation/wire/gen/archive.ts';

@@ -23,7 +23,14 @@ export {
 } from './restored-member.ts';
 export { formerMembers, membersOfData } from './former-members.ts';
 export { installationOf, keepEpoch, promotionIn, setPromotion } from './promotion-mark.ts';
-export { assertAdvertised, bootstrapEntry, planJoin, planNewCluster, planResumedJoin, type PeerGet } from './bootstrap-plan.ts';
+export {
+  assertAdvertised,
+  bootstrapEntry,
+  planJoin,
+  planNewCluster,
+  planResumedJoin,
+  type PeerGet,
+} from './bootstrap-plan.ts';
 export { discardCheckpointWithoutMarker } from './promotion-mark.ts';
 export { CHECKPOINT_FROM_BYTES, canShrink, isTight } from './sizes.ts';
 export { prepareDatabase } from './new-database.ts';

@@ -2,7 +2,12 @@
 // keeps serving. Once committed, it replaces the current one at the next start. The commit is a
 // single small file, so a crash leaves either the old data or the new, never a mixture.
 import { dirname } from 'node:path';
-import { formatId, createFreeSpaceCheck, ifMissing, type Disk } from '../../foundation/base/index.ts';
+import {
+  formatId,
+  createFreeSpaceCheck,
+  ifMissing,
+  type Disk,
+} from '../../foundation/base/index.ts';
 import { plannedCluster } from './bootstrap-plan.ts';
 import { dataPaths } from '../server-flags/index.ts';
 import { assertMovable } from './movable.ts';

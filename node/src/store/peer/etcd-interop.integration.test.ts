@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { eventually } from '../../foundation/platform/testing/waiting.ts';
-import { ConfState, Message, MessageType, Snapshot, SnapshotMetadata } from '../../foundation/wire/gen/raft.ts';
+import {
+  ConfState,
+  Message,
+  MessageType,
+  Snapshot,
+  SnapshotMetadata,
+} from '../../foundation/wire/gen/raft.ts';
 import { encode } from '../../foundation/wire/index.ts';
 import { identityHeaders } from './headers.ts';
 import { peerGet, peerPost } from './testing/requests.ts';

@@ -1,5 +1,11 @@
 // The client for the routes of the peer and probe ports.
-import { EtcdError, formatId, textFromUtf8, type ClusterId, type MemberId } from '../../foundation/base/index.ts';
+import {
+  EtcdError,
+  formatId,
+  textFromUtf8,
+  type ClusterId,
+  type MemberId,
+} from '../../foundation/base/index.ts';
 import type { Method, Route } from '../../foundation/wire/route.ts';
 import {
   createPeerAgent,

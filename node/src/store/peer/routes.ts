@@ -1,7 +1,13 @@
 // Serves the peer port. A raft route rejects a request by throwing a Rejection, with the status
 // that an etcd peer expects. Peers also match the texts of 403 and 412.
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { formatId, messageOf, NO_MEMBER, parseId, type MemberId } from '../../foundation/base/index.ts';
+import {
+  formatId,
+  messageOf,
+  NO_MEMBER,
+  parseId,
+  type MemberId,
+} from '../../foundation/base/index.ts';
 import { readBody } from '../../foundation/platform/http.ts';
 import { Message, MessageType } from '../../foundation/wire/gen/raft.ts';
 import { decode } from '../../foundation/wire/index.ts';

@@ -4,7 +4,12 @@ import type { PeerCertificate } from 'node:tls';
 import { messageOf } from '../../foundation/base/thrown.ts';
 import { resolver } from '../../foundation/platform/dns/resolver.ts';
 import { canonicalIp } from '../../foundation/platform/ip-address.ts';
-import { checkServerName, commonNameIn, matchesHost, parseNames } from '../../foundation/platform/x509/names.ts';
+import {
+  checkServerName,
+  commonNameIn,
+  matchesHost,
+  parseNames,
+} from '../../foundation/platform/x509/names.ts';
 import type { DialTls } from './options.ts';
 
 /** Checks the certificate against the allowed common names or hosts. */

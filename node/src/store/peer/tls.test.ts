@@ -2,7 +2,12 @@ import net from 'node:net';
 import tls from 'node:tls';
 import { afterEach, beforeAll, expect, test } from 'vitest';
 import { eventually } from '../../foundation/platform/testing/waiting.ts';
-import { Message, MessageType, Snapshot, SnapshotMetadata } from '../../foundation/wire/gen/raft.ts';
+import {
+  Message,
+  MessageType,
+  Snapshot,
+  SnapshotMetadata,
+} from '../../foundation/wire/gen/raft.ts';
 import { peerGet } from './testing/requests.ts';
 import { Authority, type PemPair } from '../../foundation/platform/testing/certificates.ts';
 import { tlsOptions } from './testing/certificates.ts';

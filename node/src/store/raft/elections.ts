@@ -1,6 +1,12 @@
 // Decides a replica's role: when it campaigns, which of the eligible candidates gets its vote, and
 // when it stops leading.
-import { NO_MEMBER, assert, equalBytes, formatId, type MemberId } from '../../foundation/base/index.ts';
+import {
+  NO_MEMBER,
+  assert,
+  equalBytes,
+  formatId,
+  type MemberId,
+} from '../../foundation/base/index.ts';
 import { MessageType, type Message } from '../../foundation/wire/gen/raft.ts';
 import { Candidate, PRECEDENCE_TICKS, type Round } from './candidate.ts';
 import type { DiskCheck } from './disk-check.ts';

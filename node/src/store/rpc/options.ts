@@ -1,7 +1,10 @@
 // Server options, named as in etcd where possible.
 import type { Logger } from '../../foundation/base/logger.ts';
 import type { Clock } from '../../foundation/base/world.ts';
-import type { ConnectionBudget, PortKind } from '../../foundation/platform/connections/connection-budget.ts';
+import type {
+  ConnectionBudget,
+  PortKind,
+} from '../../foundation/platform/connections/connection-budget.ts';
 import type { CallObserver, ClientOf } from './grpc/environment.ts';
 import type { HttpAccess } from './http/access.ts';
 import type { HttpHandler } from './http/exchange.ts';

@@ -6,7 +6,14 @@ import type { SecureContext } from 'node:tls';
 import { peerCommonName, present, type Logger } from '../../foundation/base/index.ts';
 import { TlsFiles } from './tls-files.ts';
 import { ensureSelfSigned } from '../../foundation/pki/index.ts';
-import { isSecure, isSharedWithPlain, parseTlsSettings, urlsForClients, type ServerConfig, type TlsConfig } from '../server-flags/index.ts';
+import {
+  isSecure,
+  isSharedWithPlain,
+  parseTlsSettings,
+  urlsForClients,
+  type ServerConfig,
+  type TlsConfig,
+} from '../server-flags/index.ts';
 import { withScheme } from '../server-flags/tls-policy.ts';
 import type { PeerTls } from '../peer/index.ts';
 import type { Acceptance, ListenOptions, TlsOptions } from '../rpc/index.ts';

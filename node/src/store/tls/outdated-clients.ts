@@ -4,7 +4,10 @@ import type { Clock } from '../../foundation/base/index.ts';
 import type { OldCas } from '../server-flags/tls-policy.ts';
 import { fingerprintOf } from '../../foundation/pki/index.ts';
 import { endMs, expiresSoon, firstToExpire } from '../../foundation/platform/x509/path.ts';
-import type { ClientCertificates, OutdatedClient } from '../../foundation/wire/client-certificates.ts';
+import type {
+  ClientCertificates,
+  OutdatedClient,
+} from '../../foundation/wire/client-certificates.ts';
 import type { Holder, TlsConnections } from './connections.ts';
 
 /** A client may receive its new files at any time. */

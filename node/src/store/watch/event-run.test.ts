@@ -1,7 +1,12 @@
 // Runs and stored events against the generated codec, on the real store.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { base64FromBytes, bytesFromLatin1, concatBytes, latin1FromBytes } from '../../foundation/base/bytes.ts';
+import {
+  base64FromBytes,
+  bytesFromLatin1,
+  concatBytes,
+  latin1FromBytes,
+} from '../../foundation/base/bytes.ts';
 import { SILENT_LOGGER } from '../../foundation/base/logger.ts';
 import { FakeClock } from '../../foundation/base/testing/fake-clock.ts';
 import { MvccStore } from '../storage/mvcc/index.ts';

@@ -1,5 +1,13 @@
 // `binnacle archive`: continuously archives a cluster's log for point-in-time recovery.
-import { DEFAULT_WINDOW, loadCatalog, membersByRecency, openDestination, runArchiver, takeBaseBackup, type Destination } from '../../operations/backup/index.ts';
+import {
+  DEFAULT_WINDOW,
+  loadCatalog,
+  membersByRecency,
+  openDestination,
+  runArchiver,
+  takeBaseBackup,
+  type Destination,
+} from '../../operations/backup/index.ts';
 import { openClient, type ClusterAccess } from '../../operations/cluster-access/index.ts';
 import { printable } from '../../foundation/base/index.ts';
 import { Client } from '../../foundation/client/index.ts';

@@ -1,5 +1,10 @@
 // `binnacle backup`: verified backups of a running cluster in a directory or a bucket.
-import { DEFAULT_SETTINGS, prune, whyNotDelete, type BackupSettings } from '../../operations/backup/index.ts';
+import {
+  DEFAULT_SETTINGS,
+  prune,
+  whyNotDelete,
+  type BackupSettings,
+} from '../../operations/backup/index.ts';
 import { sizeText } from '../../foundation/base/index.ts';
 import { CHANGES_FLAGS, printChanges } from './backup/changes.ts';
 import { selectedKit } from './backup/cluster.ts';

@@ -6,7 +6,12 @@ import { sourceEnvironment } from '../../operations/backup/destinations/credenti
 import { earlierDataAt } from '../../operations/backup/earlier-data.ts';
 import { kitDestination, kubernetesStatus } from '../../operations/backup/index.ts';
 import { messageOf } from '../../foundation/base/index.ts';
-import type { KitBackup, KitBootstrap, KitFile, SelectedKit } from '../../operations/cluster-config/index.ts';
+import type {
+  KitBackup,
+  KitBootstrap,
+  KitFile,
+  SelectedKit,
+} from '../../operations/cluster-config/index.ts';
 import {
   KubernetesApi,
   RecordStore,

@@ -10,7 +10,22 @@ import { readClientState } from '../../store/server-flags/client-state.ts';
 import type { StatusCondition } from '../../operations/kubernetes/index.ts';
 import { workingDirectory } from '../../foundation/platform/process/invocation.ts';
 import { TLS_DIR_VARIABLE } from './ctl/pod-access.ts';
-import { clientFindings, clientStatuses, clusterState, diagnose, memberNotes, podFindings, promotionNotes, report, responds, standbyNotes, stateNote, type Additions, type Finding, type Observation } from '../status/index.ts';
+import {
+  clientFindings,
+  clientStatuses,
+  clusterState,
+  diagnose,
+  memberNotes,
+  podFindings,
+  promotionNotes,
+  report,
+  responds,
+  standbyNotes,
+  stateNote,
+  type Additions,
+  type Finding,
+  type Observation,
+} from '../status/index.ts';
 import { migrationLine, migrationNotes, observeMigration } from './doctor/migration.ts';
 import { observe, type Connection } from '../status/observe.ts';
 import { podStartFinding } from './doctor/pod-start.ts';

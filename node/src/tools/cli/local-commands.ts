@@ -6,7 +6,19 @@ import type { Command, Program } from '../terminal/commands.ts';
 import { boolFlag, textFlag, type Flags } from '../terminal/flags.ts';
 import { ConfigFileError } from '../../operations/cluster-config/index.ts';
 import { STATIC_PODS } from './kubeadm/static-pods/command.ts';
-import { Paths, ownLocation, parseLocalConfig, printEnvironment, readConfigStatus, runCluster, showStatus, startDetached, stopCluster, supervise, unusedBackupSettings } from '../local/index.ts';
+import {
+  Paths,
+  ownLocation,
+  parseLocalConfig,
+  printEnvironment,
+  readConfigStatus,
+  runCluster,
+  showStatus,
+  startDetached,
+  stopCluster,
+  supervise,
+  unusedBackupSettings,
+} from '../local/index.ts';
 import { Problem } from '../terminal/problem.ts';
 import { readTextFile } from '../../foundation/platform/user-files.ts';
 import type { Finding } from '../status/index.ts';

@@ -1,5 +1,9 @@
 // `binnacle reconcile`: the reconciler on Kubernetes, and the Job that waits for it.
-import { KubernetesApi, isInProgress, type ReconcilerStatus } from '../../operations/kubernetes/index.ts';
+import {
+  KubernetesApi,
+  isInProgress,
+  type ReconcilerStatus,
+} from '../../operations/kubernetes/index.ts';
 import { readKitFile } from '../../operations/cluster-config/index.ts';
 import { reconcile } from '../../operations/reconcile/index.ts';
 import { rejectFlags } from '../terminal/arguments.ts';

@@ -3,7 +3,12 @@
 import { existsSync } from 'node:fs';
 import { readKey, type Destination } from '../../operations/backup/index.ts';
 import { REVISION_BUMP } from '../../foundation/base/index.ts';
-import { restore, withPointOf, type Outcome, type RestorePoint } from '../../operations/recovery/index.ts';
+import {
+  restore,
+  withPointOf,
+  type Outcome,
+  type RestorePoint,
+} from '../../operations/recovery/index.ts';
 import { archiveSource, sourceOwnerOf, timelineOf } from './backup/archive-flags.ts';
 import { selectedKit } from './backup/cluster.ts';
 import { CLUSTER_FLAGS, COMPRESSION, ENCRYPTION_FLAGS, choiceOf } from './backup/flags.ts';

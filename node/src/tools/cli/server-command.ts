@@ -29,7 +29,12 @@ import {
   type OnFormerFlag,
   type ServerConfig,
 } from '../../store/server-flags/index.ts';
-import { checkConfig, claimRestoredData, startMember, type Member } from '../../store/server/index.ts';
+import {
+  checkConfig,
+  claimRestoredData,
+  startMember,
+  type Member,
+} from '../../store/server/index.ts';
 import { NotRebuiltError, markerPath } from '../../store/integrity/index.ts';
 import { finishRestore } from '../../store/member-data/index.ts';
 import { BackendCorruptError } from '../../store/storage/index.ts';

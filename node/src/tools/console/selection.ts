@@ -1,6 +1,12 @@
 // Exports or deletes the keys that are selected in the tree.
 import { lineOf } from '../../foundation/client/export.ts';
-import { compare, op, prefixEnd, type Client, type KeyValue } from '../../foundation/client/index.ts';
+import {
+  compare,
+  op,
+  prefixEnd,
+  type Client,
+  type KeyValue,
+} from '../../foundation/client/index.ts';
 import type { ClusterReads, View } from './cluster-reads.ts';
 import { keyEntries, needing, READ_WRITE } from './denials.ts';
 import { keyBytes, keyText } from './key-text.ts';

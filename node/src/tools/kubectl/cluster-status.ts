@@ -1,12 +1,25 @@
 // Collects the status of a cluster on Kubernetes from its objects and members.
 import { X509Certificate } from 'node:crypto';
-import { isReady, memberContainerOf, memberSlices, zonesOf, type EndpointSlice } from '../../operations/kubernetes/index.ts';
+import {
+  isReady,
+  memberContainerOf,
+  memberSlices,
+  zonesOf,
+  type EndpointSlice,
+} from '../../operations/kubernetes/index.ts';
 import { firstToExpire, pathOf } from '../../foundation/platform/x509/path.ts';
 import { PEM_CERTIFICATE } from '../../foundation/platform/x509/trust.ts';
 import { z } from 'zod';
 import { CLIENT_STATE_FILE, parseClientState } from '../../store/server-flags/client-state.ts';
 import { jsonRecordIn } from '../../foundation/platform/json-record.ts';
-import { CLUSTER_STATE_CODES, LOST_STATES, NOTHING_SEEN, clientStatuses, clusterState, stateNote } from '../status/index.ts';
+import {
+  CLUSTER_STATE_CODES,
+  LOST_STATES,
+  NOTHING_SEEN,
+  clientStatuses,
+  clusterState,
+  stateNote,
+} from '../status/index.ts';
 import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../../foundation/wire/backup-status-files.ts';
 import { storedBackupStatus } from '../../foundation/wire/backup-status.ts';
 import { gatherArchiveState } from './archive-state.ts';

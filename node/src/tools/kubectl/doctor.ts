@@ -3,7 +3,16 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../foundation/base/index.ts';
-import { NOTHING_SEEN, clusterState, findingLines, podFindings, stateLine, stateNote, type Additions, type Finding } from '../status/index.ts';
+import {
+  NOTHING_SEEN,
+  clusterState,
+  findingLines,
+  podFindings,
+  stateLine,
+  stateNote,
+  type Additions,
+  type Finding,
+} from '../status/index.ts';
 import { reconcilerFindings } from '../status/reconciler.ts';
 import { gatherArchiveState } from './archive-state.ts';
 import type { Kubectl } from './kubectl.ts';

@@ -1,6 +1,14 @@
 // Whether a cluster on Kubernetes is a standby, and how `status` shows that.
-import { agreedToken, standbySummary, type StandbyProgress } from '../../foundation/wire/standby-progress.ts';
-import { isDrill, promotionSummary, type StandbyState } from '../../operations/standby-state/index.ts';
+import {
+  agreedToken,
+  standbySummary,
+  type StandbyProgress,
+} from '../../foundation/wire/standby-progress.ts';
+import {
+  isDrill,
+  promotionSummary,
+  type StandbyState,
+} from '../../operations/standby-state/index.ts';
 import { parseRecord, type ConfigMap } from '../../operations/kubernetes/index.ts';
 import type { Kubectl } from './kubectl.ts';
 import type { Line, MemberRow, StatusModel } from './status-model.ts';

@@ -2,7 +2,12 @@
 import { join } from 'node:path';
 import { urlOf } from '../../operations/backup/destinations/urls.ts';
 import type { BackupLocation } from '../../operations/recovery/bootstrap-from/source.ts';
-import { destinationOf, standbySourceOf, type ClusterConfig, type DestinationConfig } from '../../operations/cluster-config/index.ts';
+import {
+  destinationOf,
+  standbySourceOf,
+  type ClusterConfig,
+  type DestinationConfig,
+} from '../../operations/cluster-config/index.ts';
 import type { Paths } from './paths.ts';
 
 type Encryption = ClusterConfig['backup']['encryption'];

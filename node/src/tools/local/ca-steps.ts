@@ -2,7 +2,11 @@
 // are trusted and which one signs. Its own leaf certificates are not used, because each local member
 // has a certificate in its own name.
 import { present } from '../../foundation/base/index.ts';
-import { defaultKitFile, type ClusterConfig, type KitFile } from '../../operations/cluster-config/index.ts';
+import {
+  defaultKitFile,
+  type ClusterConfig,
+  type KitFile,
+} from '../../operations/cluster-config/index.ts';
 import { bundleOf, certificatesOf, type Pair } from '../../foundation/pki/index.ts';
 import { observeFile, plan, textOf, withWrite, writeOf } from '../../operations/rotation/index.ts';
 import type { CaRotation } from './rotation-file.ts';

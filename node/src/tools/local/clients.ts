@@ -20,7 +20,11 @@ import {
   problemText,
   withReport,
 } from '../../operations/reconcile/index.ts';
-import { clientWarnings, kitClientsOf, type ClusterConfig } from '../../operations/cluster-config/index.ts';
+import {
+  clientWarnings,
+  kitClientsOf,
+  type ClusterConfig,
+} from '../../operations/cluster-config/index.ts';
 import { removeOthers, writeClientFiles } from './client-files.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically, writeChanged } from './files.ts';
 import { accessTo, clientOptionsOf } from './member-flags.ts';

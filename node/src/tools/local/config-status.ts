@@ -1,7 +1,15 @@
 // What became of cluster.yaml: whether it is applied, and which of its settings have no effect.
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../foundation/base/index.ts';
-import { clusterShape, hasStandby, keysForKubernetes, localEffectOf, noEffectWarnings, valueAt, type ClusterConfig } from '../../operations/cluster-config/index.ts';
+import {
+  clusterShape,
+  hasStandby,
+  keysForKubernetes,
+  localEffectOf,
+  noEffectWarnings,
+  valueAt,
+  type ClusterConfig,
+} from '../../operations/cluster-config/index.ts';
 import { usedGenerationText } from '../../operations/kubernetes/index.ts';
 import { unusedBackupSettings } from './backup-location.ts';
 import { readConfigIfThere } from './files.ts';

@@ -1,7 +1,12 @@
 // Watches cluster.yaml while the cluster runs. An invalid edit is reported and the running
 // configuration is kept.
 import { messageOf } from '../../foundation/base/index.ts';
-import { ConfigFileError, lineOfKey, parseClusterConfig, type ClusterConfig } from '../../operations/cluster-config/index.ts';
+import {
+  ConfigFileError,
+  lineOfKey,
+  parseClusterConfig,
+  type ClusterConfig,
+} from '../../operations/cluster-config/index.ts';
 import { localBackupProblems } from './backup-location.ts';
 import { readConfigIfThere } from './files.ts';
 import type { Notices } from './notices.ts';

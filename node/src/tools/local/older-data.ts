@@ -16,7 +16,11 @@ import {
   type KnownProgress,
   type RecordedProgress,
 } from '../../operations/recovery/quorum/older-data.ts';
-import { planForDisks, recoverDisks, surveyDisks } from '../../operations/recovery/quorum/on-disks.ts';
+import {
+  planForDisks,
+  recoverDisks,
+  surveyDisks,
+} from '../../operations/recovery/quorum/on-disks.ts';
 import { oldDirectories, stagedRestore } from '../../store/member-data/index.ts';
 import { surveyMembership } from '../../store/integrity/index.ts';
 import { Problem } from '../terminal/problem.ts';

@@ -5,9 +5,18 @@ import { NEW_PRIMARY, type StandbyState } from '../../operations/standby-state/i
 import { messageOf, pause, type Logger, type PromotionMark } from '../../foundation/base/index.ts';
 import { Promotions } from '../../operations/backup/archive/promotions.ts';
 import { openDestination } from '../../operations/backup/destinations/open-destination.ts';
-import { hasStandby, quotaBytes, type ClusterConfig } from '../../operations/cluster-config/index.ts';
+import {
+  hasStandby,
+  quotaBytes,
+  type ClusterConfig,
+} from '../../operations/cluster-config/index.ts';
 import { realWorld } from '../../foundation/platform/index.ts';
-import { PrimaryWatch, StandbyMember, openSource, type ClusterSite } from '../../operations/standby/index.ts';
+import {
+  PrimaryWatch,
+  StandbyMember,
+  openSource,
+  type ClusterSite,
+} from '../../operations/standby/index.ts';
 import { buildConfig, collectFlags } from '../../store/server-flags/index.ts';
 import { StandbyPort } from '../../store/server/index.ts';
 import { openCertificates } from '../../store/tls/index.ts';

@@ -4,7 +4,11 @@ import * as fs from 'node:fs';
 import { z } from 'zod';
 import { NEW_STANDBY, type StandbyState } from '../../operations/standby-state/index.ts';
 import { messageOf } from '../../foundation/base/index.ts';
-import { hasStandby, PORT_STEP, type ClusterConfig } from '../../operations/cluster-config/index.ts';
+import {
+  hasStandby,
+  PORT_STEP,
+  type ClusterConfig,
+} from '../../operations/cluster-config/index.ts';
 import { commandLineFor } from '../../foundation/platform/called-as.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { Paths } from './paths.ts';

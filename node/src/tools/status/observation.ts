@@ -1,7 +1,13 @@
 // The state that `binnacle doctor` collects. It is plain data, so diagnosis needs no cluster.
 import type { Promotion } from '../../operations/standby-state/index.ts';
 import type { PlacedMember, PodProblem } from '../../operations/kubernetes/index.ts';
-import type { Alarm, ArchiveStatus, HashResult, Member, StatusResult } from '../../foundation/client/index.ts';
+import type {
+  Alarm,
+  ArchiveStatus,
+  HashResult,
+  Member,
+  StatusResult,
+} from '../../foundation/client/index.ts';
 import type { Finding } from './finding.ts';
 import type { StateReport } from '../../foundation/wire/member-states.ts';
 import type {

@@ -13,7 +13,9 @@ import type { Installation } from './installation.ts';
 import { objectsIn } from './release.ts';
 import { valuesPath } from './values-file.ts';
 
-const CHART = import.meta.url.endsWith('.ts') ? '../../../../helm/binnacle' : './binnacle-chart.tgz';
+const CHART = import.meta.url.endsWith('.ts')
+  ? '../../../../helm/binnacle'
+  : './binnacle-chart.tgz';
 
 /**
  * @returns the objects that the upgrade would create or update

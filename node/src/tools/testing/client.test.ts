@@ -1,6 +1,14 @@
 // The client's conveniences against a real member: namespaces, `using` and JSON.
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { Client, compare, isEtcdError, json, Mutex, op, type KeyValue } from '../../foundation/client/index.ts';
+import {
+  Client,
+  compare,
+  isEtcdError,
+  json,
+  Mutex,
+  op,
+  type KeyValue,
+} from '../../foundation/client/index.ts';
 import { TestServer } from './index.ts';
 
 let server: TestServer;

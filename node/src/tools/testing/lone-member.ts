@@ -1,7 +1,12 @@
 // A real single-member cluster on an injected disk, covering the full path from proposal to WAL,
 // database and restart.
 import { SILENT_LOGGER, pause, type Logger, type World } from '../../foundation/base/index.ts';
-import { PeerCalls, openMember, type MemberTransport, type OpenedMember } from '../../store/server/index.ts';
+import {
+  PeerCalls,
+  openMember,
+  type MemberTransport,
+  type OpenedMember,
+} from '../../store/server/index.ts';
 import { buildConfig, type ServerConfig } from '../../store/server-flags/index.ts';
 
 export const DATA_DIR = '/data';

@@ -2,7 +2,14 @@ import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { Client, compare, Election, isEtcdError, Mutex, op } from '../../foundation/client/index.ts';
+import {
+  Client,
+  compare,
+  Election,
+  isEtcdError,
+  Mutex,
+  op,
+} from '../../foundation/client/index.ts';
 import { TestServer } from './index.ts';
 
 test('the in-memory server behaves like a cluster', async () => {

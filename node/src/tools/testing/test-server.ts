@@ -5,7 +5,12 @@ import { MemoryDisk } from '../../foundation/base/testing/memory-disk.ts';
 import { HealthStatus, healthService } from '../../store/api/index.ts';
 import { realClock, realRandom } from '../../foundation/platform/index.ts';
 import { RpcServer } from '../../store/rpc/index.ts';
-import { clientServices, BackgroundTasks, LeaseForwarder, publish } from '../../store/server/index.ts';
+import {
+  clientServices,
+  BackgroundTasks,
+  LeaseForwarder,
+  publish,
+} from '../../store/server/index.ts';
 import { loneConfig, startLoneMember, type LoneMember } from './lone-member.ts';
 
 const HOST = '127.0.0.1';

@@ -1,6 +1,10 @@
 // Clocks that jump either way, briefly or for good, and the promises of docs/design/clocks.md.
 import { expect } from 'vitest';
-import { isBackupError, recoverableRanges, timeText } from '../../../../node/src/operations/backup/index.ts';
+import {
+  isBackupError,
+  recoverableRanges,
+  timeText,
+} from '../../../../node/src/operations/backup/index.ts';
 import { listChanges } from '../../../../node/src/operations/recovery/index.ts';
 import { listedTimelines, restore } from './invariants.ts';
 import { DAY_MS, SETTINGS, type ClockOwner, type Site } from './site.ts';

@@ -5,7 +5,11 @@ import { buffer } from 'node:stream/consumers';
 import type { MemberLink } from '../../../../node/src/operations/backup/archive/source.ts';
 import { updateManifest } from '../../../../node/src/operations/backup/manifest-store.ts';
 import { seal } from '../../../../node/src/operations/backup/encryption.ts';
-import type { Destination, Manifest, SealingKey } from '../../../../node/src/operations/backup/index.ts';
+import type {
+  Destination,
+  Manifest,
+  SealingKey,
+} from '../../../../node/src/operations/backup/index.ts';
 import { dataObject } from '../../../../node/src/operations/backup/manifest.ts';
 import { ArchivedCluster } from '../../../../node/src/operations/recovery/testing/archived-cluster.ts';
 import { manifestAt, sha256Of } from '../../../../node/src/operations/backup/testing/manifests.ts';

@@ -2,7 +2,11 @@
 // has had its five minutes.
 import { expect } from 'vitest';
 import { sealingKey } from '../../../../node/src/operations/backup/encryption.ts';
-import { coverageOf, isBackupError, loadArchive } from '../../../../node/src/operations/backup/index.ts';
+import {
+  coverageOf,
+  isBackupError,
+  loadArchive,
+} from '../../../../node/src/operations/backup/index.ts';
 import { verifyTimeline } from '../../../../node/src/operations/recovery/index.ts';
 import { ArchiveReportRequest } from '../../../../node/src/foundation/wire/gen/archive.ts';
 import { checkStatus, listedTimelines, pointFor } from './invariants.ts';

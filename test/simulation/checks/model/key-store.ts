@@ -1,5 +1,9 @@
 // A naive store that keeps every revision of every key. Responses are checked against it.
-import { assert, bytesFromLatin1, latin1FromBytes } from '../../../../node/src/foundation/base/index.ts';
+import {
+  assert,
+  bytesFromLatin1,
+  latin1FromBytes,
+} from '../../../../node/src/foundation/base/index.ts';
 import { KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
 
 /** Keys in [from, to) as latin1 strings. An undefined `to` means unbounded. */

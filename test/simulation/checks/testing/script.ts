@@ -8,7 +8,10 @@ import {
 } from '../../../../node/src/foundation/base/index.ts';
 import { encode } from '../../../../node/src/foundation/wire/codec.ts';
 import { KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
-import { InternalRaftRequest, RequestHeader } from '../../../../node/src/foundation/wire/gen/raft-internal.ts';
+import {
+  InternalRaftRequest,
+  RequestHeader,
+} from '../../../../node/src/foundation/wire/gen/raft-internal.ts';
 import { Entry } from '../../../../node/src/foundation/wire/gen/raft.ts';
 import {
   DeleteRangeRequest,

@@ -12,7 +12,10 @@ import {
 } from '../../../../node/src/store/api/index.ts';
 import { FakeMember } from '../../../../node/src/store/api/testing/fake-member.ts';
 import { EtcdError, SILENT_LOGGER } from '../../../../node/src/foundation/base/index.ts';
-import { MaintenanceService, type SnapshotResponse } from '../../../../node/src/foundation/wire/gen/rpc.ts';
+import {
+  MaintenanceService,
+  type SnapshotResponse,
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { MachineClock, ProcessClock } from '../../world/clock.ts';
 import { Network } from '../../world/network.ts';
 import { SimRandom } from '../../world/random.ts';

@@ -1,6 +1,10 @@
 // The critical section of a lock holder or elected leader. It writes only if its key still exists,
 // and reads the first waiter in the same transaction. While its key exists, that must be itself.
-import { bytesFromLatin1, equalBytes, latin1FromBytes } from '../../../../node/src/foundation/base/index.ts';
+import {
+  bytesFromLatin1,
+  equalBytes,
+  latin1FromBytes,
+} from '../../../../node/src/foundation/base/index.ts';
 import {
   CompareResult,
   KVService,

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { LeaseService, type LeaseKeepAliveResponse } from '../../../../node/src/foundation/wire/gen/rpc.ts';
+import {
+  LeaseService,
+  type LeaseKeepAliveResponse,
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import { fakeActor } from '../testing/fake-actor.ts';
 import { KeepAlive } from './keep-alive.ts';
 

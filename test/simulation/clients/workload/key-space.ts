@@ -1,5 +1,9 @@
 // The small set of keys that all clients contend for, and the ranges they request.
-import { EMPTY_BYTES, bytesFromLatin1, type KeyRange } from '../../../../node/src/foundation/base/index.ts';
+import {
+  EMPTY_BYTES,
+  bytesFromLatin1,
+  type KeyRange,
+} from '../../../../node/src/foundation/base/index.ts';
 import type { SimRandom } from '../../world/random.ts';
 
 /** Adjacent key prefixes. */

@@ -2,7 +2,10 @@
 // releases it.
 import { bytesFromLatin1, type LeaseId } from '../../../../node/src/foundation/base/index.ts';
 import { LeaseService } from '../../../../node/src/foundation/wire/gen/rpc.ts';
-import { ElectionService, type LeaderKey } from '../../../../node/src/foundation/wire/gen/v3election.ts';
+import {
+  ElectionService,
+  type LeaderKey,
+} from '../../../../node/src/foundation/wire/gen/v3election.ts';
 import { LockService } from '../../../../node/src/foundation/wire/gen/v3lock.ts';
 import { CallError } from '../call-error.ts';
 import type { Actor } from './actor.ts';

@@ -1,5 +1,9 @@
 // Building blocks for transactions.
-import { bytesFromLatin1, type LeaseId, type KeyRange } from '../../../../node/src/foundation/base/index.ts';
+import {
+  bytesFromLatin1,
+  type LeaseId,
+  type KeyRange,
+} from '../../../../node/src/foundation/base/index.ts';
 import {
   Compare,
   CompareResult,

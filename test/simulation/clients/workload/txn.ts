@@ -1,7 +1,11 @@
 // A transaction client: kube-apiserver's patterns, and random transactions of every shape.
 import { bytesFromLatin1, latin1FromBytes } from '../../../../node/src/foundation/base/index.ts';
 import type { KeyValue } from '../../../../node/src/foundation/wire/gen/kv.ts';
-import { KVService, type TxnRequest, type TxnResponse } from '../../../../node/src/foundation/wire/gen/rpc.ts';
+import {
+  KVService,
+  type TxnRequest,
+  type TxnResponse,
+} from '../../../../node/src/foundation/wire/gen/rpc.ts';
 import type { Actor } from './actor.ts';
 import { CallError } from '../call-error.ts';
 import { oneKey } from './key-space.ts';

@@ -8,7 +8,12 @@ import {
   readValidSnapshots,
 } from '../../../../node/src/store/storage/index.ts';
 import { loadSnapshot } from '../../../../node/src/store/storage/snapshot/testing/load.ts';
-import { ConfState, Entry, Snapshot, type HardState } from '../../../../node/src/foundation/wire/gen/raft.ts';
+import {
+  ConfState,
+  Entry,
+  Snapshot,
+  type HardState,
+} from '../../../../node/src/foundation/wire/gen/raft.ts';
 import type { SimRandom } from '../../world/random.ts';
 import type { Workload } from './crash-everywhere.ts';
 

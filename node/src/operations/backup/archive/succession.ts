@@ -1,7 +1,11 @@
 // The archiver's part in a move to a standby. It makes its cluster step down when that is
 // configured or when the cluster has been replaced, and announces its cluster's own promotion.
 import { TIMESTAMP_INTERVAL_MS } from '../../../store/apply/index.ts';
-import { successorIn, tokenProblem, type NamedInstallation } from '../../../foundation/base/index.ts';
+import {
+  successorIn,
+  tokenProblem,
+  type NamedInstallation,
+} from '../../../foundation/base/index.ts';
 import { IGNORES_TOKEN } from '../../../foundation/client/archive-summary.ts';
 import { ownerText } from '../owner.ts';
 import type { TimelineRecord } from './base-link.ts';

@@ -4,7 +4,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KitFile } from '../../cluster-config/index.ts';
 import type { Pair, WantedLeaf } from '../../../foundation/pki/index.ts';
-import { anchorsOf, chainsTo, commonNameOf, issuedAtMs, leafFingerprint, newestIssued, nextCas, observe, requestReissue, storedLeaf } from '../../rotation/index.ts';
+import {
+  anchorsOf,
+  chainsTo,
+  commonNameOf,
+  issuedAtMs,
+  leafFingerprint,
+  newestIssued,
+  nextCas,
+  observe,
+  requestReissue,
+  storedLeaf,
+} from '../../rotation/index.ts';
 import {
   CERTIFICATES,
   SECRETS,

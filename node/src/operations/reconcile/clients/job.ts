@@ -4,7 +4,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { isEtcdError, messageOf } from '../../../foundation/base/index.ts';
 import type { ClientOptions } from '../../../foundation/client/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
-import { commonNameOf, isPlaceholder, observe, readPolicyMaps, type Policy, type StoredLeaf } from '../../rotation/index.ts';
+import {
+  commonNameOf,
+  isPlaceholder,
+  observe,
+  readPolicyMaps,
+  type Policy,
+  type StoredLeaf,
+} from '../../rotation/index.ts';
 import { kitConfigMap, recordConfigMap } from '../../kubernetes/object-names.ts';
 import { newestKit } from '../configuration.ts';
 import {

@@ -9,7 +9,11 @@ import {
   type ManagedKind,
 } from '../../../foundation/base/index.ts';
 import { PREFIX_LIMITS, RATE_LIMITS } from '../../kubernetes/index.ts';
-import { mergeLedgers, splitClientUser, type Ledger } from '../../../store/server-flags/client-state.ts';
+import {
+  mergeLedgers,
+  splitClientUser,
+  type Ledger,
+} from '../../../store/server-flags/client-state.ts';
 import { ROOT, type AdminClient } from './store.ts';
 
 export class Ownership {

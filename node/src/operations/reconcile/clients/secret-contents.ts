@@ -12,7 +12,15 @@ import {
   type Pair,
   type WantedLeaf,
 } from '../../../foundation/pki/index.ts';
-import { canIssue, chainsTo, leafFingerprint, problemOf, readableCertificates, type Observed, type Policy } from '../../rotation/index.ts';
+import {
+  canIssue,
+  chainsTo,
+  leafFingerprint,
+  problemOf,
+  readableCertificates,
+  type Observed,
+  type Policy,
+} from '../../rotation/index.ts';
 import type { Account } from './accounts.ts';
 
 /** etcdctl reads certificates only from files. */

@@ -2,7 +2,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../../foundation/base/index.ts';
 import type { KitFile } from '../../cluster-config/index.ts';
-import { WRITTEN_AT, annotated, base64, observe, textsOf, writtenAt } from '../../rotation/index.ts';
+import {
+  WRITTEN_AT,
+  annotated,
+  base64,
+  observe,
+  textsOf,
+  writtenAt,
+} from '../../rotation/index.ts';
 import {
   RBAC_ROLES,
   SECRETS,

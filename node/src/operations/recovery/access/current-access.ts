@@ -1,7 +1,14 @@
 // Reads who has access to the running cluster, so that a restore can keep that.
 import { isDeepStrictEqual } from 'node:util';
 import { compareAccounts } from '../../../store/auth/index.ts';
-import { Lineages, identifyCluster, isOwnedBy, mostCurrent, originOf, surveyMembers } from '../../backup/index.ts';
+import {
+  Lineages,
+  identifyCluster,
+  isOwnedBy,
+  mostCurrent,
+  originOf,
+  surveyMembers,
+} from '../../backup/index.ts';
 import { instanceOf } from '../../backup/manifest.ts';
 import { openClient, type ClusterAccess } from '../../cluster-access/index.ts';
 import type { KubernetesApi, ObjectName } from '../../kubernetes/index.ts';

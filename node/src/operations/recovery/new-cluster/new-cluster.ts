@@ -1,6 +1,11 @@
 // A restore into the data directories of a new cluster. It overwrites nothing, so it needs no
 // confirmation.
-import { highestRevision, issuedRevisions, tagOf, type IssuedRevision } from '../../backup/index.ts';
+import {
+  highestRevision,
+  issuedRevisions,
+  tagOf,
+  type IssuedRevision,
+} from '../../backup/index.ts';
 import { editDatabase } from '../access/edit-database.ts';
 import { lastAccess } from '../access/last-access.ts';
 import { withSnapshotFile } from '../point-in-time/restored-state.ts';

@@ -6,7 +6,11 @@ import { AuthRecords } from '../../../store/auth/index.ts';
 import { backupOf } from '../../backup/manifest.ts';
 import { retireLeases } from '../../../store/lease/index.ts';
 import type { DataPaths } from '../../../store/server-flags/paths.ts';
-import { assertAdvertised, plannedCluster, writeRestoredMember } from '../../../store/member-data/index.ts';
+import {
+  assertAdvertised,
+  plannedCluster,
+  writeRestoredMember,
+} from '../../../store/member-data/index.ts';
 import { checkFile } from '../../../store/storage/index.ts';
 import type { BackupFileOptions } from './backup-file.ts';
 import { withDecompressed } from './compressed-snapshot.ts';

@@ -1,7 +1,12 @@
 // The environment of the offline tools. Logs go to stderr, because stdout is for results.
 import { join, resolve } from 'node:path';
 import type { Logger, World } from '../../../foundation/base/index.ts';
-import { LockedError, MissingModuleError, createLogger, realWorld } from '../../../foundation/platform/index.ts';
+import {
+  LockedError,
+  MissingModuleError,
+  createLogger,
+  realWorld,
+} from '../../../foundation/platform/index.ts';
 import { dataPaths, type DataPaths } from '../../../store/server-flags/paths.ts';
 import { Backend } from '../../../store/storage/index.ts';
 

@@ -1,7 +1,17 @@
 // Finds the timestamp entry for a wall-clock time: the last one before the leader's clock passed
 // that time. Once that clock has gone back, it counts only where the destination's clock confirms
 // it. Every doubt is an error. docs/design/clocks.md has the rule.
-import { Intervals, LONGEST_IDLE_MS, ORDINARY_SKEW_MS, SUSPECT_LAG_MS, goesBack, pointBefore, stepBackMs, type Interval, type Point } from '../../backup/index.ts';
+import {
+  Intervals,
+  LONGEST_IDLE_MS,
+  ORDINARY_SKEW_MS,
+  SUSPECT_LAG_MS,
+  goesBack,
+  pointBefore,
+  stepBackMs,
+  type Interval,
+  type Point,
+} from '../../backup/index.ts';
 import { followsDirectly, historyOf } from '../../backup/archive/history.ts';
 import {
   recoverableRanges,

@@ -4,7 +4,12 @@ import { dirname, join } from 'node:path';
 import { timestampOf } from '../../../store/apply/index.ts';
 import { SILENT_LOGGER, messageOf, sizeText } from '../../../foundation/base/index.ts';
 import { UnsyncedDisk, realWorld } from '../../../foundation/platform/index.ts';
-import { Replay, SnapshotError, placeSnapshot, type ReplayLimit } from '../../../store/member-data/index.ts';
+import {
+  Replay,
+  SnapshotError,
+  placeSnapshot,
+  type ReplayLimit,
+} from '../../../store/member-data/index.ts';
 import type { Entry } from '../../../foundation/wire/gen/raft.ts';
 import type { Point } from '../../backup/index.ts';
 import { readEntries, type TimelineLog } from '../../backup/archive/reader.ts';

@@ -1,7 +1,13 @@
 // Finds the last point before the deletion of Kubernetes namespaces began, by going back one backup
 // at a time.
 import { BackupError, isBackupError } from '../../backup/errors.ts';
-import { choose, loadArchive, selectable, type ArchiveCatalog, type ArchiveSource } from '../../backup/index.ts';
+import {
+  choose,
+  loadArchive,
+  selectable,
+  type ArchiveCatalog,
+  type ArchiveSource,
+} from '../../backup/index.ts';
 import { latin1FromBytes } from '../../../foundation/base/index.ts';
 import { replayLog, withBackupOpen } from '../point-in-time/replay-log.ts';
 import {

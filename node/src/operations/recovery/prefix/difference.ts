@@ -1,5 +1,10 @@
 // Compares selected keys at a restore point with the running cluster.
-import { NO_LEASE, bytesFromLatin1, equalBytes, type LeaseId } from '../../../foundation/base/index.ts';
+import {
+  NO_LEASE,
+  bytesFromLatin1,
+  equalBytes,
+  type LeaseId,
+} from '../../../foundation/base/index.ts';
 import type { Client } from '../../../foundation/client/index.ts';
 import type { Replay } from '../../../store/member-data/index.ts';
 import type { KeyValue } from '../../../foundation/wire/gen/kv.ts';

@@ -11,7 +11,14 @@ import {
   present,
   type LeaseId,
 } from '../../../foundation/base/index.ts';
-import { GrpcStatus, compare, isEtcdError, op, type Client, type Op } from '../../../foundation/client/index.ts';
+import {
+  GrpcStatus,
+  compare,
+  isEtcdError,
+  op,
+  type Client,
+  type Op,
+} from '../../../foundation/client/index.ts';
 import { BackupError } from '../../backup/errors.ts';
 import { leaseExists, pastValue, type KeyDifference, type PastState } from './difference.ts';
 

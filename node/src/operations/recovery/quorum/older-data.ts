@@ -1,7 +1,12 @@
 // Finds out whether the data directories of a stopped cluster are older copies that were put back.
 // Its members cannot see that if all went back together, but a record that is kept elsewhere can.
 import { AuthRecords, compareAccounts } from '../../../store/auth/index.ts';
-import { highestRevision, issuedRevisions, loadArchive, type ArchiveSource } from '../../backup/index.ts';
+import {
+  highestRevision,
+  issuedRevisions,
+  loadArchive,
+  type ArchiveSource,
+} from '../../backup/index.ts';
 import { formatId } from '../../../foundation/base/index.ts';
 import type { DiskSurvey } from '../../../store/integrity/index.ts';
 import type { KnownProgress } from '../../../store/server/index.ts';

@@ -1,7 +1,11 @@
 // Recovery from quorum loss with the data directories of stopped members: the newest becomes a
 // single-member cluster.
 import { assertMovable } from '../../../store/member-data/index.ts';
-import { forceNewClusterOffline, whileLocked, type KnownProgress } from '../../../store/server/index.ts';
+import {
+  forceNewClusterOffline,
+  whileLocked,
+  type KnownProgress,
+} from '../../../store/server/index.ts';
 import { surveyDisk, type DiskSurvey } from '../../../store/integrity/index.ts';
 import { buildConfig } from '../../../store/server-flags/index.ts';
 import { RealDisk } from '../../../foundation/platform/real-disk.ts';

@@ -1,5 +1,10 @@
 // Names the keys whose latest change was in a lost page.
-import { compareBytes, latin1FromBytes, bytesFromLatin1, type Disk } from '../../../foundation/base/index.ts';
+import {
+  compareBytes,
+  latin1FromBytes,
+  bytesFromLatin1,
+  type Disk,
+} from '../../../foundation/base/index.ts';
 import {
   isTombstone,
   mainOf,

@@ -1,7 +1,11 @@
 // A salvage never invents data: every key has its true value, or is listed as lost.
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
-import { SILENT_LOGGER, bytesFromLatin1 as bytes, latin1FromBytes } from '../../../foundation/base/index.ts';
+import {
+  SILENT_LOGGER,
+  bytesFromLatin1 as bytes,
+  latin1FromBytes,
+} from '../../../foundation/base/index.ts';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../../foundation/base/testing/memory-disk.ts';
 import { usedPages } from '../../../store/storage/backend/testing/raw-file.ts';

@@ -2,7 +2,11 @@
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { ConsistentIndex, Membership } from '../../../store/apply/index.ts';
-import { SILENT_LOGGER as logger, latin1FromBytes, type World } from '../../../foundation/base/index.ts';
+import {
+  SILENT_LOGGER as logger,
+  latin1FromBytes,
+  type World,
+} from '../../../foundation/base/index.ts';
 import { MemoryDisk } from '../../../foundation/base/testing/memory-disk.ts';
 import { realClock, realRandom } from '../../../foundation/platform/index.ts';
 import { buildConfig } from '../../../store/server-flags/index.ts';

@@ -9,7 +9,11 @@ import {
   type Topology,
 } from '../../kubernetes/index.ts';
 import type { WantedLeaf } from '../../../foundation/pki/index.ts';
-import { commonNameIn, namesText, uncoveredHosts } from '../../../foundation/platform/x509/names.ts';
+import {
+  commonNameIn,
+  namesText,
+  uncoveredHosts,
+} from '../../../foundation/platform/x509/names.ts';
 import { handshakeProblem } from '../../../foundation/platform/x509/trial.ts';
 import { cached, leafCertificate, type StoredLeaf } from '../certificates.ts';
 import { wantedLeaves, type Role } from '../names.ts';

@@ -2,7 +2,12 @@
 import { beforeEach, expect, test } from 'vitest';
 import { parseKitFile } from '../../cluster-config/kit-reader.ts';
 import { SECRETS } from '../../kubernetes/index.ts';
-import { createAuthority, issueLeaf, readAuthority, type Pair } from '../../../foundation/pki/index.ts';
+import {
+  createAuthority,
+  issueLeaf,
+  readAuthority,
+  type Pair,
+} from '../../../foundation/pki/index.ts';
 import { base64 } from '../entries.ts';
 import { ROLES, wantedLeaves } from '../names.ts';
 import { kitJson, testKit } from '../../cluster-config/testing/kit.ts';

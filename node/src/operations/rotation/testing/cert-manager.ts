@@ -10,7 +10,12 @@ import {
   type Secret,
 } from '../../kubernetes/index.ts';
 import { clientUser } from '../../../store/server-flags/client-state.ts';
-import { createAuthority, readAuthority, renewAuthority, type Pair } from '../../../foundation/pki/index.ts';
+import {
+  createAuthority,
+  readAuthority,
+  renewAuthority,
+  type Pair,
+} from '../../../foundation/pki/index.ts';
 import { pathOf } from '../../../foundation/platform/x509/path.ts';
 import { base64, storedLeaf } from '../entries.ts';
 import { commonNameOf, leafCertificate, readableCertificates } from '../certificates.ts';

@@ -6,7 +6,12 @@ import { FakeCall } from '../../api/testing/fake-call.ts';
 import { unary } from '../../api/index.ts';
 import { DEFAULT_AUDIT_POLICY } from '../../server-flags/audit-policy.ts';
 import { realClock } from '../../../foundation/platform/index.ts';
-import { KVService, PutRequest, PutResponse, ResponseHeader } from '../../../foundation/wire/gen/rpc.ts';
+import {
+  KVService,
+  PutRequest,
+  PutResponse,
+  ResponseHeader,
+} from '../../../foundation/wire/gen/rpc.ts';
 import { ClientRequest } from '../requests/client-request.ts';
 import { methodOf } from '../requests/methods.ts';
 import { MethodRecords } from './method-records.ts';

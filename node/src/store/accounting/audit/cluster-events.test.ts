@@ -1,6 +1,11 @@
 // Changes that no request describes: membership changes, and the keys deleted with a lease.
 import { beforeEach, expect, test } from 'vitest';
-import { EMPTY_BYTES, EtcdError, SILENT_LOGGER, type Logger } from '../../../foundation/base/index.ts';
+import {
+  EMPTY_BYTES,
+  EtcdError,
+  SILENT_LOGGER,
+  type Logger,
+} from '../../../foundation/base/index.ts';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
 import { bytesFromMemberChange, Membership, type ClusterMember } from '../../apply/index.ts';
 import { Lease } from '../../lease/index.ts';

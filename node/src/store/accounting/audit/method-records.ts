@@ -2,7 +2,11 @@
 // appear in the record.
 import { concatBytes, formatId, type KeyChanges } from '../../../foundation/base/index.ts';
 import { EncodedMessage, encode } from '../../../foundation/wire/index.ts';
-import type { LeaseGrantResponse, MemberAddResponse, TxnResponse } from '../../../foundation/wire/gen/rpc.ts';
+import type {
+  LeaseGrantResponse,
+  MemberAddResponse,
+  TxnResponse,
+} from '../../../foundation/wire/gen/rpc.ts';
 import type { ClientRequest } from '../requests/client-request.ts';
 import { includesKey } from '../requests/key-range.ts';
 import type { ApiMethod } from '../requests/methods.ts';

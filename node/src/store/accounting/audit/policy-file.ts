@@ -1,7 +1,13 @@
 // Loads --audit-policy-file and reloads it when it changes. An invalid file leaves the current
 // policy in place.
 import { stat } from 'node:fs/promises';
-import { codeOf, messageOf, type Clock, type Logger, type Timer } from '../../../foundation/base/index.ts';
+import {
+  codeOf,
+  messageOf,
+  type Clock,
+  type Logger,
+  type Timer,
+} from '../../../foundation/base/index.ts';
 import { parseAuditPolicy } from '../../server-flags/audit-policy.ts';
 import { readTextFile } from '../../../foundation/platform/user-files.ts';
 import { Policy } from './policy.ts';

@@ -1,6 +1,12 @@
 // Adds the fields common to all records (time and member), and makes clients wait for the write in
 // blocking mode.
-import { GrpcStatus, messageOf, printable, StatusError, type Clock } from '../../../foundation/base/index.ts';
+import {
+  GrpcStatus,
+  messageOf,
+  printable,
+  StatusError,
+  type Clock,
+} from '../../../foundation/base/index.ts';
 import { Fragment } from './bytes.ts';
 import { quoted } from './texts.ts';
 import type { AuditWriter } from './writer.ts';

@@ -7,7 +7,11 @@ import { FakeCall } from '../../api/testing/fake-call.ts';
 import { AUDIT_VERBS, type AuditPolicy } from '../../server-flags/audit-policy.ts';
 import { KeyValue } from '../../../foundation/wire/gen/kv.ts';
 import * as rpc from '../../../foundation/wire/gen/rpc.ts';
-import { CampaignRequest, CampaignResponse, ElectionService } from '../../../foundation/wire/gen/v3election.ts';
+import {
+  CampaignRequest,
+  CampaignResponse,
+  ElectionService,
+} from '../../../foundation/wire/gen/v3election.ts';
 import { LockService, UnlockRequest, UnlockResponse } from '../../../foundation/wire/gen/v3lock.ts';
 import { METHOD_MESSAGES } from '../../../foundation/wire/gen/json-fields.ts';
 import { decode, type Codec, type Method } from '../../../foundation/wire/index.ts';

@@ -1,5 +1,10 @@
 // A user, certificate or prefix that has limits, and its current usage on this member.
-import { GrpcStatus, StatusError, bytesFromLatin1, textFromUtf8 } from '../../../foundation/base/index.ts';
+import {
+  GrpcStatus,
+  StatusError,
+  bytesFromLatin1,
+  textFromUtf8,
+} from '../../../foundation/base/index.ts';
 import { prefixOf, type Prefix } from '../requests/key-range.ts';
 import { retryAdvice, type LimitName, type Limits, type Subject } from './limit.ts';
 import { PrefixQuota, type QuotaStore } from './quota.ts';

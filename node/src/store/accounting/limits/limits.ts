@@ -1,7 +1,12 @@
 // Enforces the limits of users, certificates and prefixes on this member. Permissions are checked
 // first, so a client that is denied neither uses up a limit nor learns anything from one.
 import { ANONYMOUS } from '../../auth/index.ts';
-import { isEtcdError, type CallContext, type Logger, type World } from '../../../foundation/base/index.ts';
+import {
+  isEtcdError,
+  type CallContext,
+  type Logger,
+  type World,
+} from '../../../foundation/base/index.ts';
 import { recipe, type CallObserver, type MemberApi } from '../../api/index.ts';
 import { checkOperations } from '../../apply/index.ts';
 import type { MvccStore } from '../../storage/index.ts';

@@ -1,6 +1,11 @@
 // Counts reads, writes and events per prefix. This runs on every request, so prefixes are looked up
 // by their bytes, without creating a string.
-import { bytesFromLatin1, copyBytes, latin1FromBytes, type Random } from '../../../foundation/base/index.ts';
+import {
+  bytesFromLatin1,
+  copyBytes,
+  latin1FromBytes,
+  type Random,
+} from '../../../foundation/base/index.ts';
 import { MAX_PREFIX_BYTES } from './prefixes.ts';
 
 const SLASH = 0x2f;

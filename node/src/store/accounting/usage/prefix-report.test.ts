@@ -1,7 +1,12 @@
 // Compares prefix reports with a key-by-key count.
 import * as fc from 'fast-check';
 import { beforeEach, expect, test } from 'vitest';
-import { SILENT_LOGGER, latin1FromBytes, prefixEnd, utf8FromText } from '../../../foundation/base/index.ts';
+import {
+  SILENT_LOGGER,
+  latin1FromBytes,
+  prefixEnd,
+  utf8FromText,
+} from '../../../foundation/base/index.ts';
 import { MvccStore } from '../../storage/mvcc/index.ts';
 import { MemoryBackend } from '../../storage/mvcc/testing/memory-backend.ts';
 import { QUICK_CLOCK } from '../../storage/mvcc/testing/quick-clock.ts';

@@ -1,7 +1,12 @@
 // Scans the key index to find the largest prefixes. A full-depth prefix takes one step, however
 // many keys it has. Keys with fewer segments lie between longer prefixes and are measured one run
 // at a time.
-import { bytesFromLatin1, latin1FromBytes, prefixEnd, type Clock } from '../../../foundation/base/index.ts';
+import {
+  bytesFromLatin1,
+  latin1FromBytes,
+  prefixEnd,
+  type Clock,
+} from '../../../foundation/base/index.ts';
 import type { StoredSize } from '../../storage/index.ts';
 import type { SizedStore } from './prefix-sizes.ts';
 import { isFullDepth, prefixOf } from './prefixes.ts';

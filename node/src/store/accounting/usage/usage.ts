@@ -1,6 +1,11 @@
 // Collects and reports a member's usage statistics. Each hook costs a few dozen nanoseconds, to
 // keep the total under 1% of the cost of a request.
-import { WorkSampler, type CallContext, type LeaseId, type World } from '../../../foundation/base/index.ts';
+import {
+  WorkSampler,
+  type CallContext,
+  type LeaseId,
+  type World,
+} from '../../../foundation/base/index.ts';
 import { headerOf, unary, type Registration } from '../../api/index.ts';
 import type { Event } from '../../../foundation/wire/gen/kv.ts';
 import { UsageResponse, UsageService, type PrefixUse } from '../../../foundation/wire/gen/usage.ts';

@@ -1,7 +1,11 @@
 // A stream's chunks are in pooled memory, which must be returned however the stream ends.
 import { expect, test, vi } from 'vitest';
 import { MemoryPool, utf8FromText } from '../../../foundation/base/index.ts';
-import { CompactionRequest, RangeRequest, RangeStreamResponse } from '../../../foundation/wire/gen/rpc.ts';
+import {
+  CompactionRequest,
+  RangeRequest,
+  RangeStreamResponse,
+} from '../../../foundation/wire/gen/rpc.ts';
 import { FakeCall, FakeResponses, settle, statusOf } from '../testing/fake-call.ts';
 import { FakeMember } from '../testing/fake-member.ts';
 import { PIECE_BYTES } from './response-builder.ts';

@@ -1,7 +1,13 @@
 // Fake calls and streams for testing handlers without a connection.
 import { EtcdError, GrpcStatus, StatusError, concatBytes } from '../../../foundation/base/index.ts';
 import type { CallContext, MessageBlock, ResponseStream } from '../../../foundation/base/index.ts';
-import { EncodedMessage, decode, encodeEach, orEncoded, type Codec } from '../../../foundation/wire/index.ts';
+import {
+  EncodedMessage,
+  decode,
+  encodeEach,
+  orEncoded,
+  type Codec,
+} from '../../../foundation/wire/index.ts';
 import type { Registration } from '../registration.ts';
 
 export class FakeCall implements CallContext {

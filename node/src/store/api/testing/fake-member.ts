@@ -1,6 +1,11 @@
 // A member without raft, disk or network. The store, lease table, applier and watch hub are real,
 // and proposals are applied directly.
-import { SILENT_LOGGER, utf8FromText, type EtcdError, type Random } from '../../../foundation/base/index.ts';
+import {
+  SILENT_LOGGER,
+  utf8FromText,
+  type EtcdError,
+  type Random,
+} from '../../../foundation/base/index.ts';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
 import { Alarms, Applier, Membership, Quota, StepDownState } from '../../apply/index.ts';
 import { ANONYMOUS, AuthStore, SimpleTokens } from '../../auth/index.ts';

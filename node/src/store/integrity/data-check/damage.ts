@@ -1,5 +1,10 @@
 // Distinguishes damaged data from other failures, and describes how to recover from it.
-import { AssertionError, DataLossError, codeOf, shellWord } from '../../../foundation/base/index.ts';
+import {
+  AssertionError,
+  DataLossError,
+  codeOf,
+  shellWord,
+} from '../../../foundation/base/index.ts';
 import { BackendUnsupportedError } from '../../storage/index.ts';
 import { DecodeError } from '../../../foundation/wire/index.ts';
 import { LostDatabaseError, type ServerConfig } from '../../server-flags/index.ts';

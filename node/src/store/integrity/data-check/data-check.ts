@@ -2,7 +2,13 @@
 // checksums cannot: damage to a page without a checksum, faulty memory and bugs. A member that
 // differs raises an alert and provides no copies, and one that a majority contradicts serves no
 // clients. Only an operator can decide whose data is correct.
-import { NO_MEMBER, durationText, messageOf, pause, type Timer } from '../../../foundation/base/index.ts';
+import {
+  NO_MEMBER,
+  durationText,
+  messageOf,
+  pause,
+  type Timer,
+} from '../../../foundation/base/index.ts';
 import type { CheckedMember, PeerQueries } from '../deps.ts';
 import { Comparer, type Comparison } from './comparer.ts';
 import { isDamage } from './damage.ts';

@@ -1,5 +1,10 @@
 // Inspects the data directory of a stopped member without modifying it.
-import { type ClusterId, type Logger, type MemberId, type World } from '../../../foundation/base/index.ts';
+import {
+  type ClusterId,
+  type Logger,
+  type MemberId,
+  type World,
+} from '../../../foundation/base/index.ts';
 import { Membership, type ClusterMember, positionIn } from '../../apply/index.ts';
 import { ReadOnlyBackend, Wal, newestRevisionIn, readValidSnapshots } from '../../storage/index.ts';
 import { decode } from '../../../foundation/wire/index.ts';

@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
 import { bytesFromMemberChange, type ClusterMember } from '../../apply/index.ts';
 import { encode } from '../../../foundation/wire/index.ts';
-import { ConfChange, ConfChangeType, Entry, EntryType, HardState } from '../../../foundation/wire/gen/raft.ts';
+import {
+  ConfChange,
+  ConfChangeType,
+  Entry,
+  EntryType,
+  HardState,
+} from '../../../foundation/wire/gen/raft.ts';
 import { membersOnDisk } from './known-members.ts';
 
 const member = (id: bigint): ClusterMember => ({

@@ -2,7 +2,12 @@
 import type { LogFields, Logger } from '../../../foundation/base/logger.ts';
 import type { Clock } from '../../../foundation/base/world.ts';
 import { eventually } from '../../../foundation/platform/testing/waiting.ts';
-import { Message, MessageType, Snapshot, SnapshotMetadata } from '../../../foundation/wire/gen/raft.ts';
+import {
+  Message,
+  MessageType,
+  Snapshot,
+  SnapshotMetadata,
+} from '../../../foundation/wire/gen/raft.ts';
 import type { PeerHandlers, PeerTransportOptions } from '../options.ts';
 import { PeerTransport } from '../transport.ts';
 

@@ -12,7 +12,12 @@ import type { ClientCosts } from '../../../foundation/base/client-costs.ts';
 import { assert, present } from '../../../foundation/base/assert.ts';
 import { GrpcStatus, StatusError } from '../../../foundation/base/errors.ts';
 import type { Timer } from '../../../foundation/base/world.ts';
-import { EncodedMessage, encodeEach, encodedMessage, releaseUnsent } from '../../../foundation/wire/encoded.ts';
+import {
+  EncodedMessage,
+  encodeEach,
+  encodedMessage,
+  releaseUnsent,
+} from '../../../foundation/wire/encoded.ts';
 import { METHOD_MESSAGES } from '../../../foundation/wire/gen/json-fields.ts';
 import { JsonError, messageFromJson, parseJson } from '../../../foundation/wire/json/from-json.ts';
 import { CancelCallbacks } from '../grpc/cancel-callbacks.ts';

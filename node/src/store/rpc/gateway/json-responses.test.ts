@@ -9,7 +9,12 @@ import type { BidiStreamHandler } from '../../../foundation/base/call.ts';
 import { encode } from '../../../foundation/wire/codec.ts';
 import { SharedMessage, encodedMessage, orEncoded } from '../../../foundation/wire/encoded.ts';
 import { Event, KeyValue } from '../../../foundation/wire/gen/kv.ts';
-import { RangeRequest, RangeResponse, WatchRequest, WatchResponse } from '../../../foundation/wire/gen/rpc.ts';
+import {
+  RangeRequest,
+  RangeResponse,
+  WatchRequest,
+  WatchResponse,
+} from '../../../foundation/wire/gen/rpc.ts';
 import { JsonWriter } from '../../../foundation/wire/json/json-writer.ts';
 import { SharedFields } from '../../../foundation/wire/json/shared-fields.ts';
 import { jsonFromMessage } from '../../../foundation/wire/json/to-json.ts';

@@ -6,7 +6,11 @@ import { uninitializedBytes } from '../../../foundation/base/bytes.ts';
 import { FairQueue, type QueuedCaller } from '../../../foundation/base/fair-queue.ts';
 import { runToCompletion, type Steps } from '../../../foundation/base/steps.ts';
 import type { Clock } from '../../../foundation/base/world.ts';
-import { SharedMessage, estimateJsonBytes, type EncodedMessage } from '../../../foundation/wire/encoded.ts';
+import {
+  SharedMessage,
+  estimateJsonBytes,
+  type EncodedMessage,
+} from '../../../foundation/wire/encoded.ts';
 import { JsonWriter } from '../../../foundation/wire/json/json-writer.ts';
 import { LongMessage, STEP_BYTES } from '../../../foundation/wire/json/long-message.ts';
 import { SharedFields } from '../../../foundation/wire/json/shared-fields.ts';

@@ -3,7 +3,11 @@
 import { messageOf, type BidiStreamHandler } from '../../../foundation/base/index.ts';
 import { freeBytes } from '../../../foundation/base/bytes.ts';
 import type { ClientCosts } from '../../../foundation/base/client-costs.ts';
-import { deliverResult, type ResponseSink, type CallContext } from '../../../foundation/base/call.ts';
+import {
+  deliverResult,
+  type ResponseSink,
+  type CallContext,
+} from '../../../foundation/base/call.ts';
 import { ERRORS, GrpcStatus, StatusError } from '../../../foundation/base/errors.ts';
 import type { Timer } from '../../../foundation/base/world.ts';
 import { releaseUnsent } from '../../../foundation/wire/encoded.ts';

@@ -2,7 +2,11 @@
 // them on the stream. It is a base class instead of a separate object to save an allocation per
 // call.
 import { reportAllocation } from '../../../foundation/base/bytes.ts';
-import { MessageBlock, writeMessagePrefix, type ResponseStream } from '../../../foundation/base/call.ts';
+import {
+  MessageBlock,
+  writeMessagePrefix,
+  type ResponseStream,
+} from '../../../foundation/base/call.ts';
 import type { ClientCosts } from '../../../foundation/base/client-costs.ts';
 import { GrpcStatus } from '../../../foundation/base/errors.ts';
 import { EncodedMessage, StreamedMessage } from '../../../foundation/wire/encoded.ts';

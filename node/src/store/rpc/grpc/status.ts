@@ -1,5 +1,10 @@
 // Encodes gRPC statuses as header blocks (grpc/grpc: doc/PROTOCOL-HTTP2.md).
-import { DataLossError, EtcdError, GrpcStatus, StatusError } from '../../../foundation/base/errors.ts';
+import {
+  DataLossError,
+  EtcdError,
+  GrpcStatus,
+  StatusError,
+} from '../../../foundation/base/errors.ts';
 import { type HeaderPair, encodeHeaders } from '../hpack/encoder.ts';
 
 const ALLOWED_TYPES = /^application\/grpc(?:$|[+;](.*)$)/s;

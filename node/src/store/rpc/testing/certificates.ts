@@ -1,5 +1,9 @@
 // The certificates of the TLS tests.
-import { extension, issue, type Wanted } from '../../../foundation/platform/testing/certificate-issuer.ts';
+import {
+  extension,
+  issue,
+  type Wanted,
+} from '../../../foundation/platform/testing/certificate-issuer.ts';
 
 export interface Pair {
   readonly cert: string;

@@ -1,6 +1,11 @@
 // The `binnacle.Archive` gRPC service.
 import { headerOf, unary, type Registration } from '../../api/index.ts';
-import { CLUSTER_REFERENCE, GrpcStatus, StatusError, installationText } from '../../../foundation/base/index.ts';
+import {
+  CLUSTER_REFERENCE,
+  GrpcStatus,
+  StatusError,
+  installationText,
+} from '../../../foundation/base/index.ts';
 import { ArchiveService, ArchiveStatusResponse } from '../../../foundation/wire/gen/archive.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';

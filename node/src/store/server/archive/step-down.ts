@@ -1,6 +1,11 @@
 // Proposes the entry with which the cluster stops serving (apply/step-down.ts).
 import { stepDownRequest } from '../../apply/index.ts';
-import { GrpcStatus, StatusError, hexFromBytes, type NamedInstallation } from '../../../foundation/base/index.ts';
+import {
+  GrpcStatus,
+  StatusError,
+  hexFromBytes,
+  type NamedInstallation,
+} from '../../../foundation/base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';

@@ -1,7 +1,12 @@
 // An operator *declares* a cluster by forcing it or by restoring a snapshot. It can keep the ID of
 // the cluster that the data came from, whose members may still be running. The database therefore
 // records each declaration, and every member that joins later receives that record.
-import { hexFromBytes, textFromUtf8, utf8FromText, type Random } from '../../../foundation/base/index.ts';
+import {
+  hexFromBytes,
+  textFromUtf8,
+  utf8FromText,
+  type Random,
+} from '../../../foundation/base/index.ts';
 import type { Membership } from '../../apply/index.ts';
 import { newestRevisionIn, type Backend, type Bucket } from '../../storage/index.ts';
 

@@ -1,6 +1,11 @@
 // A surviving member after a power failure, whose database can be ahead of its log.
 import { expect, test } from 'vitest';
-import { REVISION_BUMP, SILENT_LOGGER, utf8FromText, type World } from '../../../foundation/base/index.ts';
+import {
+  REVISION_BUMP,
+  SILENT_LOGGER,
+  utf8FromText,
+  type World,
+} from '../../../foundation/base/index.ts';
 import { MemoryDisk } from '../../../foundation/base/testing/memory-disk.ts';
 import { ConsistentIndex, Membership, type ClusterMember } from '../../apply/index.ts';
 import { AuthRecords } from '../../auth/index.ts';

@@ -1,7 +1,12 @@
 // Turns one member's data into a cluster of its own, for --force-new-cluster and `binnacle recover`.
 // The lost members may have acknowledged writes that this data lacks, so it goes back in time like a
 // restore. One commit of the database decides it, and the next start finishes what a crash leaves.
-import { REVISION_BUMP, formatId, utf8FromText, type MemberId } from '../../../foundation/base/index.ts';
+import {
+  REVISION_BUMP,
+  formatId,
+  utf8FromText,
+  type MemberId,
+} from '../../../foundation/base/index.ts';
 import { Membership, confStateOf } from '../../apply/index.ts';
 import { compareAccounts } from '../../auth/index.ts';
 import { forgetHistory, type StoredLog } from '../../integrity/index.ts';

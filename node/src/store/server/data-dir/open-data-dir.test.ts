@@ -7,7 +7,13 @@ import { Backend } from '../../storage/index.ts';
 import { jsonFromMember } from '../../apply/index.ts';
 import { writeSmallFile } from '../../integrity/history/small-file.ts';
 import { encode } from '../../../foundation/wire/index.ts';
-import { ConfChange, ConfState, Entry, EntryType, Snapshot } from '../../../foundation/wire/gen/raft.ts';
+import {
+  ConfChange,
+  ConfState,
+  Entry,
+  EntryType,
+  Snapshot,
+} from '../../../foundation/wire/gen/raft.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
 import { bootstrap } from './open-data-dir.ts';
 import type { BootstrapOptions } from './stores.ts';

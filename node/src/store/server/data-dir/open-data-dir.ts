@@ -13,7 +13,12 @@ import {
 import type { Bootstrapped } from '../member/member-deps.ts';
 import { readLostState, saveLostState } from '../../integrity/index.ts';
 import { findData } from './found-data.ts';
-import { planJoin, planNewCluster, planResumedJoin, type BootstrapPlan } from '../../member-data/index.ts';
+import {
+  planJoin,
+  planNewCluster,
+  planResumedJoin,
+  type BootstrapPlan,
+} from '../../member-data/index.ts';
 import { rejectMisplacedData } from './misplaced-data.ts';
 import { forgetJoined, interruptedJoin, saveJoined } from '../../member-data/joined-file.ts';
 import { firstStartState } from './start-state.ts';

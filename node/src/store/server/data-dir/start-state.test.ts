@@ -2,7 +2,13 @@
 import { expect, test } from 'vitest';
 import { testReplica } from '../../raft/testing.ts';
 import { encode } from '../../../foundation/wire/index.ts';
-import { ConfChange, Entry, EntryType, Message, MessageType } from '../../../foundation/wire/gen/raft.ts';
+import {
+  ConfChange,
+  Entry,
+  EntryType,
+  Message,
+  MessageType,
+} from '../../../foundation/wire/gen/raft.ts';
 import { confChangeOf } from '../member/member-change.ts';
 import { replicaStartOptions, restartState } from './start-state.ts';
 

@@ -1,6 +1,10 @@
 // Opens the database and what is kept in it, for a first start and for a restart.
 import type { Logger, World } from '../../../foundation/base/index.ts';
-import { CHECKPOINT_FROM_BYTES, type BootstrapPlan, type PeerGet } from '../../member-data/index.ts';
+import {
+  CHECKPOINT_FROM_BYTES,
+  type BootstrapPlan,
+  type PeerGet,
+} from '../../member-data/index.ts';
 import { Membership, type ClusterMember, ConsistentIndex } from '../../apply/index.ts';
 import { Backend, BackendTimes, CheckpointTotals, SnapshotFiles } from '../../storage/index.ts';
 import type { DataPaths, ServerConfig } from '../../server-flags/index.ts';

@@ -2,7 +2,11 @@
 // names.
 import { AccessControl, type SignedTokens } from '../../api/index.ts';
 import { type Clock, EtcdError, messageOf } from '../../../foundation/base/index.ts';
-import { JsonWebTokens, readBinaryFileSync, readPemFileSync } from '../../../foundation/platform/index.ts';
+import {
+  JsonWebTokens,
+  readBinaryFileSync,
+  readPemFileSync,
+} from '../../../foundation/platform/index.ts';
 import { ConfigError, durationMs } from '../../server-flags/index.ts';
 import type { MemberDeps } from './member-deps.ts';
 import { outdatedAccess } from './outdated-access.ts';

@@ -1,6 +1,9 @@
 // A short entry can write as much as the store holds. Applying it must not keep that in memory.
 import { expect, test } from 'vitest';
-import { SILENT_LOGGER as logger, utf8FromText as bytesOf } from '../../../foundation/base/index.ts';
+import {
+  SILENT_LOGGER as logger,
+  utf8FromText as bytesOf,
+} from '../../../foundation/base/index.ts';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../../foundation/base/testing/memory-disk.ts';
 import { ConsistentIndex, Membership } from '../../apply/index.ts';
@@ -8,7 +11,12 @@ import { buildConfig } from '../../server-flags/build-config.ts';
 import { Backend } from '../../storage/index.ts';
 import { Entry } from '../../../foundation/wire/gen/raft.ts';
 import { InternalRaftRequest } from '../../../foundation/wire/gen/raft-internal.ts';
-import { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../../foundation/wire/gen/rpc.ts';
+import {
+  DeleteRangeRequest,
+  PutRequest,
+  RequestOp,
+  TxnRequest,
+} from '../../../foundation/wire/gen/rpc.ts';
 import { encode } from '../../../foundation/wire/index.ts';
 import type { StateEvents } from './state-events.ts';
 import { StateMachine } from './state-machine.ts';

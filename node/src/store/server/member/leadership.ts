@@ -1,5 +1,11 @@
 // Tracks the current leader, and transfers leadership on request.
-import { EtcdError, NO_MEMBER, formatId, pause, type MemberId } from '../../../foundation/base/index.ts';
+import {
+  EtcdError,
+  NO_MEMBER,
+  formatId,
+  pause,
+  type MemberId,
+} from '../../../foundation/base/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import type { Progress } from '../progress/progress.ts';
 import type { MemberDeps } from './member-deps.ts';

@@ -5,7 +5,13 @@ import { EtcdError } from '../../../foundation/base/index.ts';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
 import { testReplica } from '../../raft/testing.ts';
 import { encode } from '../../../foundation/wire/index.ts';
-import { ConfChange, Entry, EntryType, Message, MessageType } from '../../../foundation/wire/gen/raft.ts';
+import {
+  ConfChange,
+  Entry,
+  EntryType,
+  Message,
+  MessageType,
+} from '../../../foundation/wire/gen/raft.ts';
 import { InternalRaftRequest } from '../../../foundation/wire/gen/raft-internal.ts';
 import { PutRequest } from '../../../foundation/wire/gen/rpc.ts';
 import { RequestIds, Waiters } from './proposals.ts';

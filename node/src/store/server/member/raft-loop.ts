@@ -1,6 +1,11 @@
 // Feeds a member's replica with messages, ticks and requests, and passes what it produces to the
 // peers, the state machine and the snapshots. `ReplicaDriver` decides when each of these runs.
-import { NO_MEMBER, durationText, messageOf, type MemberId } from '../../../foundation/base/index.ts';
+import {
+  NO_MEMBER,
+  durationText,
+  messageOf,
+  type MemberId,
+} from '../../../foundation/base/index.ts';
 import type { HistoryCheck, PeerPositions, StaleDiskCheck } from '../../integrity/index.ts';
 import { LeaseClock, type Timekeeper } from '../../lease/index.ts';
 import type { Replica } from '../../raft/index.ts';

@@ -1,5 +1,10 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { SILENT_LOGGER, textFromUtf8, utf8FromText, type World } from '../../../foundation/base/index.ts';
+import {
+  SILENT_LOGGER,
+  textFromUtf8,
+  utf8FromText,
+  type World,
+} from '../../../foundation/base/index.ts';
 import { Membership, ConsistentIndex } from '../../apply/index.ts';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../../foundation/base/testing/memory-disk.ts';

@@ -1,6 +1,12 @@
 // Raft snapshots: taking them, sending them to lagging members, and installing those received from
 // the leader.
-import { formatId, present, type Logger, type MemberId, type World } from '../../../foundation/base/index.ts';
+import {
+  formatId,
+  present,
+  type Logger,
+  type MemberId,
+  type World,
+} from '../../../foundation/base/index.ts';
 import { threshold } from '../../../foundation/platform/thresholds.ts';
 import { v2StoreIn, positionIn } from '../../apply/index.ts';
 import type { OutgoingSnapshot } from '../../peer/index.ts';

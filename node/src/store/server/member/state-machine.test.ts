@@ -18,7 +18,12 @@ import {
 import { Backend } from '../../storage/index.ts';
 import { ConfState, Entry } from '../../../foundation/wire/gen/raft.ts';
 import { InternalRaftRequest } from '../../../foundation/wire/gen/raft-internal.ts';
-import { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../../foundation/wire/gen/rpc.ts';
+import {
+  DeleteRangeRequest,
+  PutRequest,
+  RequestOp,
+  TxnRequest,
+} from '../../../foundation/wire/gen/rpc.ts';
 import { encode } from '../../../foundation/wire/index.ts';
 import type { StateEvents } from './state-events.ts';
 import { StateMachine } from './state-machine.ts';

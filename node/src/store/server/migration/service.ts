@@ -9,7 +9,10 @@ import {
   StatusError,
   formatId,
 } from '../../../foundation/base/index.ts';
-import { MigrationService, type MigrationResponse } from '../../../foundation/wire/gen/migration.ts';
+import {
+  MigrationService,
+  type MigrationResponse,
+} from '../../../foundation/wire/gen/migration.ts';
 import { ETCD_VERSION } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';

@@ -1,7 +1,12 @@
 // Batches the lease renewals that a follower forwards to the leader. Renewals that arrive while a
 // request is in flight go into the next one, so batches grow with load. One request costs both
 // members as much as many renewals.
-import { EtcdError, type Clock, type LeaseId, type MemberId } from '../../../foundation/base/index.ts';
+import {
+  EtcdError,
+  type Clock,
+  type LeaseId,
+  type MemberId,
+} from '../../../foundation/base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
 import type { PeerCalls } from './peer-calls.ts';
 import { RENEW_INDIVIDUALLY, LEASE_NOT_FOUND, MAX_RENEWALS } from './renewal-body.ts';

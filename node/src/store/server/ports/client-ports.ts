@@ -17,7 +17,12 @@ import {
   type HttpResponder,
   type RpcServerOptions,
 } from '../../rpc/index.ts';
-import { ClientLimits, registerLimitMetrics, type Audit, type Usage } from '../../accounting/index.ts';
+import {
+  ClientLimits,
+  registerLimitMetrics,
+  type Audit,
+  type Usage,
+} from '../../accounting/index.ts';
 import { clientSecurity, metricsSecurity, type Certificates } from '../../tls/index.ts';
 import { isAdministrator } from './administrator.ts';
 import { clientServices } from './client-services.ts';

@@ -2,7 +2,11 @@
 import { isReadOnly } from '../../apply/index.ts';
 import type { Interceptor } from '../../api/index.ts';
 import { GrpcStatus, StatusError } from '../../../foundation/base/index.ts';
-import { AlarmAction, type AlarmRequest, type TxnRequest } from '../../../foundation/wire/gen/rpc.ts';
+import {
+  AlarmAction,
+  type AlarmRequest,
+  type TxnRequest,
+} from '../../../foundation/wire/gen/rpc.ts';
 
 /** By the last part of their path. A method that is not listed is rejected. */
 const READS = new Set([

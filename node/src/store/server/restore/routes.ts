@@ -15,7 +15,14 @@ import {
 import { Accounts } from '../../../foundation/wire/gen/archive.ts';
 import { encode } from '../../../foundation/wire/index.ts';
 import { PEER_ROUTES } from '../../../foundation/wire/peer-routes.ts';
-import { SnapshotError, commitStaged, dropStaged, readGeneration, stageRestore, stagedRestore } from '../../member-data/index.ts';
+import {
+  SnapshotError,
+  commitStaged,
+  dropStaged,
+  readGeneration,
+  stageRestore,
+  stagedRestore,
+} from '../../member-data/index.ts';
 import { WriteHold } from './write-hold.ts';
 
 /** The header that identifies the restore. */

@@ -1,9 +1,20 @@
 // Automatic defragmentation and NOSPACE recovery (compact within the retention, defragment, disarm
 // the alarm). The leader handles one member at a time, itself last.
 import type { Registry } from 'prom-client';
-import { EtcdError, formatId, sizeText, type MemberId, type Timer } from '../../../foundation/base/index.ts';
+import {
+  EtcdError,
+  formatId,
+  sizeText,
+  type MemberId,
+  type Timer,
+} from '../../../foundation/base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
-import { AlarmAction, AlarmRequest, AlarmType, CompactionRequest } from '../../../foundation/wire/gen/rpc.ts';
+import {
+  AlarmAction,
+  AlarmRequest,
+  AlarmType,
+  CompactionRequest,
+} from '../../../foundation/wire/gen/rpc.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { beginDefragmentation, spaceOf } from './endpoints.ts';

@@ -1,5 +1,11 @@
 // Tells the peers why this member exits.
-import { formatId, messageOf, utf8FromText, type Logger, type World } from '../../../foundation/base/index.ts';
+import {
+  formatId,
+  messageOf,
+  utf8FromText,
+  type Logger,
+  type World,
+} from '../../../foundation/base/index.ts';
 import type { Membership } from '../../apply/index.ts';
 import type { StoppedPeer } from '../../../foundation/wire/member-states.ts';
 import { readMetadata } from '../../storage/index.ts';

@@ -2,7 +2,12 @@
 import { Registry } from 'prom-client';
 import { standbySummary, type StandbyProgress } from '../../../foundation/wire/standby-progress.ts';
 import { registerGauge } from '../../telemetry/index.ts';
-import { ParkedConnections, type HttpRequest, type HttpResponder, type RpcServer } from '../../rpc/index.ts';
+import {
+  ParkedConnections,
+  type HttpRequest,
+  type HttpResponder,
+  type RpcServer,
+} from '../../rpc/index.ts';
 import { STATES_PATH, type StateReport } from '../../../foundation/wire/member-states.ts';
 import { registerCertificateMetrics } from '../metrics/certificate-metrics.ts';
 import { listenForStates, respondWithStates, type StartupPortDeps } from './startup-port.ts';

@@ -10,7 +10,10 @@ import {
   type MemberId,
 } from '../../../foundation/base/index.ts';
 import { withScheme } from '../../server-flags/tls-policy.ts';
-import { Attributes, ClusterMemberAttrSetRequest } from '../../../foundation/wire/gen/membership.ts';
+import {
+  Attributes,
+  ClusterMemberAttrSetRequest,
+} from '../../../foundation/wire/gen/membership.ts';
 import type { InternalRaftRequest } from '../../../foundation/wire/gen/raft-internal.ts';
 import type { ServerConfig } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';

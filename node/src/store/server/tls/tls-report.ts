@@ -4,7 +4,10 @@ import { formatId } from '../../../foundation/base/index.ts';
 import type { PeerTransport } from '../../peer/index.ts';
 import type { TlsPolicy } from '../../server-flags/tls-policy.ts';
 import type { LiveTls, TlsSummary } from '../../tls/index.ts';
-import { withoutNames, type ClientCertificates } from '../../../foundation/wire/client-certificates.ts';
+import {
+  withoutNames,
+  type ClientCertificates,
+} from '../../../foundation/wire/client-certificates.ts';
 import type { Member } from '../member/member.ts';
 
 export interface TlsReport {

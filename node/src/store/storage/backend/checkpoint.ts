@@ -2,7 +2,11 @@
 // database for, namely the free pages and the MVCC store's index. Every commit appends its changes,
 // so the file is also current after a crash. It is only a cache: after any failure it is deleted,
 // and a file that does not describe the database's latest commit is never used.
-import { createFreeSpaceCheck, type DiskFile, type Logger } from '../../../foundation/base/index.ts';
+import {
+  createFreeSpaceCheck,
+  type DiskFile,
+  type Logger,
+} from '../../../foundation/base/index.ts';
 import {
   commitId,
   encodeFrames,

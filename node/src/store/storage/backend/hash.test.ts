@@ -1,5 +1,10 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { Crc32cStream, EMPTY_BYTES, bytesFromLatin1, crc32c } from '../../../foundation/base/index.ts';
+import {
+  Crc32cStream,
+  EMPTY_BYTES,
+  bytesFromLatin1,
+  crc32c,
+} from '../../../foundation/base/index.ts';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../../foundation/base/testing/memory-disk.ts';
 import { numbered, openBackend } from './testing/backend-world.ts';

@@ -6,7 +6,13 @@ import {
   copyBytes,
   equalBytes,
 } from '../../../foundation/base/index.ts';
-import { SLICE_MS, runInSlices, utf8FromText, type Clock, type Steps } from '../../../foundation/base/index.ts';
+import {
+  SLICE_MS,
+  runInSlices,
+  utf8FromText,
+  type Clock,
+  type Steps,
+} from '../../../foundation/base/index.ts';
 import type { Meta } from './meta.ts';
 import type { PageStore } from './page-store.ts';
 import { RecordRun } from './record-run.ts';

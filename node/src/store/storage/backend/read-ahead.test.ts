@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { EMPTY_BYTES, bytesFromLatin1 as bytes, latin1FromBytes } from '../../../foundation/base/index.ts';
+import {
+  EMPTY_BYTES,
+  bytesFromLatin1 as bytes,
+  latin1FromBytes,
+} from '../../../foundation/base/index.ts';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../../foundation/base/testing/memory-disk.ts';
 import type { DiskFile } from '../../../foundation/base/index.ts';

@@ -1,5 +1,10 @@
 // Runs physical compactions in the background and paces them.
-import { DataLossError, durationText, EtcdError, sizeText } from '../../../foundation/base/index.ts';
+import {
+  DataLossError,
+  durationText,
+  EtcdError,
+  sizeText,
+} from '../../../foundation/base/index.ts';
 import type { Clock, Logger } from '../../../foundation/base/index.ts';
 import { CompactionPass } from './compaction-pass.ts';
 import type { Exclusive } from './exclusive.ts';

@@ -1,5 +1,10 @@
 // Reads individual fields of a stored mvccpb.KeyValue without decoding all of it.
-import { latin1FromBytes, latin1FromRange, NO_LEASE, type LeaseId } from '../../../foundation/base/index.ts';
+import {
+  latin1FromBytes,
+  latin1FromRange,
+  NO_LEASE,
+  type LeaseId,
+} from '../../../foundation/base/index.ts';
 import { KeyValue } from '../../../foundation/wire/gen/kv.ts';
 import { decode, Reader } from '../../../foundation/wire/index.ts';
 

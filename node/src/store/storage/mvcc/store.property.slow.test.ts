@@ -1,7 +1,12 @@
 // Compares random histories with a model: reads, stored data, watch events and hashes.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isEtcdError, latin1FromBytes, SILENT_LOGGER, utf8FromText } from '../../../foundation/base/index.ts';
+import {
+  isEtcdError,
+  latin1FromBytes,
+  SILENT_LOGGER,
+  utf8FromText,
+} from '../../../foundation/base/index.ts';
 import { EventType } from '../../../foundation/wire/gen/kv.ts';
 import type { Event } from '../../../foundation/wire/gen/kv.ts';
 import type { KeyValueBackend } from './key-value-backend.ts';

@@ -1,6 +1,11 @@
 // Peer connection metrics, with etcd's names.
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
-import { Distribution, exponentialBounds, formatId, type MemberId } from '../../../foundation/base/index.ts';
+import {
+  Distribution,
+  exponentialBounds,
+  formatId,
+  type MemberId,
+} from '../../../foundation/base/index.ts';
 import type { PeerMetrics, SnapshotOutcome } from '../../peer/index.ts';
 import { registerCounterVec, registerHistogram } from './register.ts';
 

@@ -2,7 +2,14 @@
 // locations.
 import type { Runtime } from 'node:inspector';
 import { shortPlace } from '../../../foundation/platform/index.ts';
-import { Function, Label, Location, Mapping, Profile, Sample } from '../../../foundation/wire/gen/profile.ts';
+import {
+  Function,
+  Label,
+  Location,
+  Mapping,
+  Profile,
+  Sample,
+} from '../../../foundation/wire/gen/profile.ts';
 import { sourceLineOf } from './line-map.ts';
 
 /** A sample type and its unit, such as `['cpu', 'nanoseconds']`. */

@@ -1,5 +1,10 @@
 // Flags and helpers shared by the commands that read the archive.
-import type { ArchiveSource, Destination, Owner, SealingKey } from '../../../operations/backup/index.ts';
+import type {
+  ArchiveSource,
+  Destination,
+  Owner,
+  SealingKey,
+} from '../../../operations/backup/index.ts';
 import type { KeySelection } from '../../../operations/recovery/index.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import { ownerOfText } from '../../../operations/backup/owner.ts';

@@ -3,7 +3,11 @@
 import type { ClusterAccess, ClusterTls } from '../../../operations/cluster-access/index.ts';
 import { kitCluster } from '../../../operations/cluster-access/kit-cluster.ts';
 import { localCluster } from '../../../operations/cluster-access/local-cluster.ts';
-import { readKitFile, type KitFile, type SelectedKit } from '../../../operations/cluster-config/index.ts';
+import {
+  readKitFile,
+  type KitFile,
+  type SelectedKit,
+} from '../../../operations/cluster-config/index.ts';
 import { workingDirectory } from '../../../foundation/platform/process/invocation.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import type { Flags } from '../../terminal/flags.ts';

@@ -1,5 +1,10 @@
 // `binnacle backup diff`: the keys that differ between two states.
-import { EMPTY_BYTES, bytesFromLatin1, equalBytes, printable } from '../../../foundation/base/index.ts';
+import {
+  EMPTY_BYTES,
+  bytesFromLatin1,
+  equalBytes,
+  printable,
+} from '../../../foundation/base/index.ts';
 import { fieldsOf } from '../../../foundation/client/export.ts';
 import { Client } from '../../../foundation/client/index.ts';
 import { openClient } from '../../../operations/cluster-access/index.ts';

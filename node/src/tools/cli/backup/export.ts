@@ -1,5 +1,14 @@
 // `binnacle backup export`: keys of the running cluster or of a backup, as NDJSON.
-import { choose, loadCatalog, readKey, readSnapshot, selectable, withTemporaryMember, type ArchiveCatalog, type TemporaryMember } from '../../../operations/backup/index.ts';
+import {
+  choose,
+  loadCatalog,
+  readKey,
+  readSnapshot,
+  selectable,
+  withTemporaryMember,
+  type ArchiveCatalog,
+  type TemporaryMember,
+} from '../../../operations/backup/index.ts';
 import { exportLines } from '../../../foundation/client/export.ts';
 import { openClient } from '../../../operations/cluster-access/index.ts';
 import { plainPoint, verifiedPoint } from '../../../operations/recovery/index.ts';

@@ -1,6 +1,10 @@
 // Decides whether a command in a pod of the kit reports to the ConfigMap NAME-backup-status. Alerts
 // and `doctor` take that as the state of this cluster's backups at the configured destination.
-import { kubernetesStatus, namesSamePlace, type StatusSink } from '../../../operations/backup/index.ts';
+import {
+  kubernetesStatus,
+  namesSamePlace,
+  type StatusSink,
+} from '../../../operations/backup/index.ts';
 import { kitDestination } from '../../../operations/backup/destinations/urls.ts';
 import type { SelectedKit } from '../../../operations/cluster-config/index.ts';
 import type { Flags } from '../../terminal/flags.ts';

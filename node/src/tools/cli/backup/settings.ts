@@ -3,11 +3,23 @@
 // of a local cluster. settings.test.ts has the cases as a table.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { COMPRESSIONS, DEFAULT_SETTINGS, DEFAULT_WINDOW, kitDestination, namesSamePlace, type BackupSettings, type Retention } from '../../../operations/backup/index.ts';
+import {
+  COMPRESSIONS,
+  DEFAULT_SETTINGS,
+  DEFAULT_WINDOW,
+  kitDestination,
+  namesSamePlace,
+  type BackupSettings,
+  type Retention,
+} from '../../../operations/backup/index.ts';
 import { URL_FORMS } from '../../../operations/backup/destinations/urls.ts';
 import { localCluster } from '../../../operations/cluster-access/local-cluster.ts';
 import { nodeBackup, type NodeBackup } from '../../../operations/kubeadm/index.ts';
-import type { KitBackup, KitLoosening, SelectedKit } from '../../../operations/cluster-config/index.ts';
+import type {
+  KitBackup,
+  KitLoosening,
+  SelectedKit,
+} from '../../../operations/cluster-config/index.ts';
 import { workingDirectory } from '../../../foundation/platform/process/invocation.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import type { Flags } from '../../terminal/flags.ts';

@@ -1,5 +1,19 @@
 // `binnacle backup verify`: of backups at a destination, or of a snapshot file or data directory.
-import { Lineages, choose, contentMark, loadArchive, ownedBy, readKey, startedAtMs, verify, withTemporaryMember, type BackupSettings, type Catalog, type Manifest, type Owner } from '../../../operations/backup/index.ts';
+import {
+  Lineages,
+  choose,
+  contentMark,
+  loadArchive,
+  ownedBy,
+  readKey,
+  startedAtMs,
+  verify,
+  withTemporaryMember,
+  type BackupSettings,
+  type Catalog,
+  type Manifest,
+  type Owner,
+} from '../../../operations/backup/index.ts';
 import type { DatabaseSource } from '../../../operations/recovery/index.ts';
 import { backupSelector, rejectFlags } from '../../terminal/arguments.ts';
 import type { Flags } from '../../terminal/flags.ts';

@@ -1,9 +1,26 @@
 // `binnacle backup save`, `run` and `accept`: the commands that write a backup.
 import { createReadStream, statSync } from 'node:fs';
-import { BackupVolume, NO_STATUS, compressedBytesOf, compressedBytesOfCluster, importSnapshot, readKey, run, save, statusFile, type BackupSettings, type Manifest, type StatusSink, type VolumeOptions } from '../../../operations/backup/index.ts';
+import {
+  BackupVolume,
+  NO_STATUS,
+  compressedBytesOf,
+  compressedBytesOfCluster,
+  importSnapshot,
+  readKey,
+  run,
+  save,
+  statusFile,
+  type BackupSettings,
+  type Manifest,
+  type StatusSink,
+  type VolumeOptions,
+} from '../../../operations/backup/index.ts';
 import type { SelectedKit } from '../../../operations/cluster-config/index.ts';
 import { withSnapshotOf } from '../../../operations/recovery/index.ts';
-import { isPlainSnapshot, requirePlain } from '../../../operations/recovery/offline/compressed-snapshot.ts';
+import {
+  isPlainSnapshot,
+  requirePlain,
+} from '../../../operations/recovery/offline/compressed-snapshot.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { note } from '../../terminal/progress.ts';
 import { NO_BACKUP_TAKEN } from '../../status/index.ts';

@@ -1,5 +1,11 @@
 // endpoint status, health and hashkv.
-import { durationText, formatId, isEtcdError, printable, sizeText } from '../../../foundation/base/index.ts';
+import {
+  durationText,
+  formatId,
+  isEtcdError,
+  printable,
+  sizeText,
+} from '../../../foundation/base/index.ts';
 import type { Transport } from '../../../foundation/client/transport.ts';
 import {
   ClusterService,

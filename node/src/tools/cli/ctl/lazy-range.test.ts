@@ -1,7 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { KeyValue } from '../../../foundation/wire/gen/kv.ts';
-import { RangeResponse, RangeStreamResponse, ResponseHeader } from '../../../foundation/wire/gen/rpc.ts';
+import {
+  RangeResponse,
+  RangeStreamResponse,
+  ResponseHeader,
+} from '../../../foundation/wire/gen/rpc.ts';
 import { decode, DecodeError, encode } from '../../../foundation/wire/index.ts';
 import { lazyRange, RANGE_STREAM } from './lazy-range.ts';
 

@@ -11,7 +11,11 @@ import {
 } from '../../../foundation/base/index.ts';
 import type { Client } from '../../../foundation/client/index.ts';
 import type { Transport } from '../../../foundation/client/transport.ts';
-import { AlarmAction, MaintenanceService, type AlarmMember } from '../../../foundation/wire/gen/rpc.ts';
+import {
+  AlarmAction,
+  MaintenanceService,
+  type AlarmMember,
+} from '../../../foundation/wire/gen/rpc.ts';
 import { exactly, type Command } from '../../terminal/commands.ts';
 import {
   EXIT_ERROR,

@@ -1,8 +1,20 @@
 // Copies keys, and then their changes, from one cluster to another.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GrpcStatus, isEtcdError, keyAfter, latin1FromBytes, messageOf } from '../../../foundation/base/index.ts';
+import {
+  GrpcStatus,
+  isEtcdError,
+  keyAfter,
+  latin1FromBytes,
+  messageOf,
+} from '../../../foundation/base/index.ts';
 import { statusOf } from '../../../foundation/client/errors.ts';
-import { op, prefixEnd, type Client, type KeyValue, type WatchEvent } from '../../../foundation/client/index.ts';
+import {
+  op,
+  prefixEnd,
+  type Client,
+  type KeyValue,
+  type WatchEvent,
+} from '../../../foundation/client/index.ts';
 import { LIMITS_PREFIX, retryDelayMs } from '../../../store/accounting/limits/limit.ts';
 
 /** Number of keys per batch in the initial copy. */

@@ -1,6 +1,11 @@
 // Global flags and the connections that they configure.
 import { messageOf } from '../../../foundation/base/index.ts';
-import { Client, type ClientOptions, type Login, type TlsOptions } from '../../../foundation/client/index.ts';
+import {
+  Client,
+  type ClientOptions,
+  type Login,
+  type TlsOptions,
+} from '../../../foundation/client/index.ts';
 import type { RetryPolicy } from '../../../foundation/client/retry.ts';
 import { Transport } from '../../../foundation/client/transport.ts';
 import { readPemFileSync } from '../../../foundation/platform/user-files.ts';

@@ -1,6 +1,10 @@
 // -w simple: etcdctl's default format, with keys and values on separate lines.
 import type { KeyValue } from '../../../foundation/wire/gen/kv.ts';
-import type { DeleteRangeResponse, PutResponse, TxnResponse } from '../../../foundation/wire/gen/rpc.ts';
+import type {
+  DeleteRangeResponse,
+  PutResponse,
+  TxnResponse,
+} from '../../../foundation/wire/gen/rpc.ts';
 import type { LazyRange } from './lazy-range.ts';
 import type { Printer } from './printer.ts';
 

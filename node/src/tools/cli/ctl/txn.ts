@@ -1,7 +1,13 @@
 // txn: reads three blocks from standard input, each terminated by an empty line: comparisons,
 // success requests and failure requests.
 import { compare, type Relation } from '../../../foundation/client/index.ts';
-import { KVService, RequestOp, TxnRequest, TxnResponse, type Compare } from '../../../foundation/wire/gen/rpc.ts';
+import {
+  KVService,
+  RequestOp,
+  TxnRequest,
+  TxnResponse,
+  type Compare,
+} from '../../../foundation/wire/gen/rpc.ts';
 import type { Command } from '../../terminal/commands.ts';
 import { InputError, UsageError } from '../../terminal/errors.ts';
 import { boolFlag, parseLine, type FlagSpec, type Flags } from '../../terminal/flags.ts';

@@ -3,7 +3,17 @@ import { formatId } from '../../../foundation/base/index.ts';
 import { archiveSummary } from '../../../foundation/client/archive-summary.ts';
 import type { Member } from '../../../foundation/client/index.ts';
 import type { Comparison, Health, MemberHealth } from '../../console/index.ts';
-import { comparableGroups, dataFindings, responds, roleOf, type BackupObservation, type ClusterState, type EndpointObservation, type Finding, type Observation } from '../../status/index.ts';
+import {
+  comparableGroups,
+  dataFindings,
+  responds,
+  roleOf,
+  type BackupObservation,
+  type ClusterState,
+  type EndpointObservation,
+  type Finding,
+  type Observation,
+} from '../../status/index.ts';
 
 export function healthOf(
   seen: Observation,

@@ -4,7 +4,11 @@ import { randomUUID } from 'node:crypto';
 import { CREDENTIALS_FILE_VARIABLES } from '../../../operations/backup/destinations/credential-variables.ts';
 import { serviceOf } from '../../../operations/backup/destinations/urls.ts';
 import type { ClusterAccess } from '../../../operations/cluster-access/index.ts';
-import { kubeadmMember, soleMember, type KubeadmMember } from '../../../operations/kubeadm/member.ts';
+import {
+  kubeadmMember,
+  soleMember,
+  type KubeadmMember,
+} from '../../../operations/kubeadm/member.ts';
 import { nodeBackup, type NodeBackup } from '../../../operations/kubeadm/index.ts';
 import { tunnels } from '../../../foundation/platform/tunnels.ts';
 import type { Flags } from '../../terminal/flags.ts';

@@ -2,7 +2,15 @@
 import { openClient } from '../../../operations/cluster-access/index.ts';
 import { formatId, printableLines, sizeText } from '../../../foundation/base/index.ts';
 import { archiveSummary } from '../../../foundation/client/archive-summary.ts';
-import { clusterState, diagnose, findingLines, isDoingItsJob, roleOf, stateLine, type Observation } from '../../status/index.ts';
+import {
+  clusterState,
+  diagnose,
+  findingLines,
+  isDoingItsJob,
+  roleOf,
+  stateLine,
+  type Observation,
+} from '../../status/index.ts';
 import { isMembers, titleOf } from '../../status/names.ts';
 import { observe, type Connection } from '../../status/observe.ts';
 import { nodeDefaults, ownMember } from './defaults.ts';

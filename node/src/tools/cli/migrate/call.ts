@@ -1,6 +1,9 @@
 // Calls the Migration service, which only some members have while a migration is in progress.
 import { GrpcStatus, StatusError } from '../../../foundation/base/index.ts';
-import { MigrationService, type MigrationResponse } from '../../../foundation/wire/gen/migration.ts';
+import {
+  MigrationService,
+  type MigrationResponse,
+} from '../../../foundation/wire/gen/migration.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { withTransport } from '../ctl/session.ts';
 

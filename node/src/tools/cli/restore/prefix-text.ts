@@ -1,5 +1,9 @@
 // Formats the plan of a restore by prefix.
-import { keysToWrite, type KeyDifference, type WritePolicy } from '../../../operations/recovery/index.ts';
+import {
+  keysToWrite,
+  type KeyDifference,
+  type WritePolicy,
+} from '../../../operations/recovery/index.ts';
 import { bytesFromLatin1 } from '../../../foundation/base/index.ts';
 import { displayed } from '../backup/archive-flags.ts';
 import { countText, pointRows, tableText, type PlanOf, type Row } from './point-text.ts';

@@ -1,7 +1,10 @@
 // The next steps that `binnacle util snapshot restore` prints.
 import { shellWord } from '../../../foundation/base/index.ts';
 import { commandLineFor } from '../../../foundation/platform/called-as.ts';
-import type { RestoreOptions, RestoredSnapshot } from '../../../operations/recovery/offline/restore-snapshot.ts';
+import type {
+  RestoreOptions,
+  RestoredSnapshot,
+} from '../../../operations/recovery/offline/restore-snapshot.ts';
 
 const DEFAULT_PEER_URL = 'http://localhost:2380';
 

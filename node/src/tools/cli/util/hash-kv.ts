@@ -1,5 +1,10 @@
 // Computes HashKV of a database file without modifying it.
-import { concatBytes, NO_LEASE, SILENT_LOGGER, type Clock } from '../../../foundation/base/index.ts';
+import {
+  concatBytes,
+  NO_LEASE,
+  SILENT_LOGGER,
+  type Clock,
+} from '../../../foundation/base/index.ts';
 import {
   finderOf,
   MvccStore,

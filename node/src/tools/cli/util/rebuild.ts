@@ -13,7 +13,8 @@ export const REBUILD: Command = {
     const [dataDir = ''] = exactly(args, 'rebuild', '<data-dir>');
     const from = flags.text('from');
     if (from === '') throw new UsageError('required flag(s) "from" not set');
-    const { pathsOf, requireMember, tool } = await import('../../../operations/recovery/offline/world.ts');
+    const { pathsOf, requireMember, tool } =
+      await import('../../../operations/recovery/offline/world.ts');
     const { Quarantine } = await import('../../../store/server/index.ts');
     const utility = tool();
     await requireMember(utility, pathsOf(dataDir));

@@ -13,7 +13,10 @@ import { runProgram } from '../../terminal/commands.ts';
 import { UTIL } from '../util.ts';
 import { check } from './check.ts';
 import { hashKvOfFile } from './hash-kv.ts';
-import { restoreSnapshot, type RestoreOptions } from '../../../operations/recovery/offline/restore-snapshot.ts';
+import {
+  restoreSnapshot,
+  type RestoreOptions,
+} from '../../../operations/recovery/offline/restore-snapshot.ts';
 import { snapshotStatus } from './snapshot-status.ts';
 import { zipOf } from '../../../operations/recovery/testing/zip-writer.ts';
 import { walLines } from './wal-dump.ts';

@@ -7,7 +7,13 @@ import {
   textFromUtf8,
   utf8FromText,
 } from '../../../foundation/base/index.ts';
-import { IndexedFields, ReadOnlyBackend, RecordRun, checkFile, mainAt } from '../../../store/storage/index.ts';
+import {
+  IndexedFields,
+  ReadOnlyBackend,
+  RecordRun,
+  checkFile,
+  mainAt,
+} from '../../../store/storage/index.ts';
 import { withDecompressed } from '../../../operations/recovery/offline/compressed-snapshot.ts';
 import { requireFile, type Tool } from '../../../operations/recovery/offline/world.ts';
 

@@ -2,7 +2,11 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Member } from '../../../foundation/client/index.ts';
-import { readNodeRecord, type NodeFiles, type NodeRecord } from '../../../operations/kubeadm/index.ts';
+import {
+  readNodeRecord,
+  type NodeFiles,
+  type NodeRecord,
+} from '../../../operations/kubeadm/index.ts';
 import { RealDisk } from '../../../foundation/platform/real-disk.ts';
 import { writeAtomically } from '../../../store/member-data/index.ts';
 

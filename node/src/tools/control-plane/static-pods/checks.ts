@@ -1,6 +1,10 @@
 // Settings that cannot work in a static pod, which has no Secrets, ConfigMaps or claims.
 import { posix } from 'node:path';
-import { when, type ClusterConfig, type KeyProblem } from '../../../operations/cluster-config/index.ts';
+import {
+  when,
+  type ClusterConfig,
+  type KeyProblem,
+} from '../../../operations/cluster-config/index.ts';
 import { agentFlags, isWithin } from './manifest.ts';
 
 /**

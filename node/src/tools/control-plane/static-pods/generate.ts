@@ -7,7 +7,11 @@ import { UsageError } from '../../terminal/errors.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { writeAtomically } from '../../../foundation/platform/atomic-file.ts';
 import { readTextFileSync } from '../../../foundation/platform/user-files.ts';
-import { ConfigFileError, parseClusterConfig, positionOf } from '../../../operations/cluster-config/index.ts';
+import {
+  ConfigFileError,
+  parseClusterConfig,
+  positionOf,
+} from '../../../operations/cluster-config/index.ts';
 import { staticPodProblems } from './checks.ts';
 import { backupPod } from './manifest.ts';
 import { NODE_COMMAND } from './node-command.ts';

@@ -1,9 +1,20 @@
 // The backup pod of a control plane node. It has a manifest of its own, which `kubeadm upgrade`
 // leaves alone, and keeps running while the member is stopped.
 import { posix } from 'node:path';
-import { BACKUP_POD, CREDENTIALS_FILE, KUBERNETES_DIR, NODE_FILES_DIR, STATE_DIR } from '../../../operations/kubeadm/index.ts';
+import {
+  BACKUP_POD,
+  CREDENTIALS_FILE,
+  KUBERNETES_DIR,
+  NODE_FILES_DIR,
+  STATE_DIR,
+} from '../../../operations/kubeadm/index.ts';
 import { urlOf } from '../../../operations/backup/destinations/urls.ts';
-import { destinationOf, memberResources, resourcesOf, type ClusterConfig } from '../../../operations/cluster-config/index.ts';
+import {
+  destinationOf,
+  memberResources,
+  resourcesOf,
+  type ClusterConfig,
+} from '../../../operations/cluster-config/index.ts';
 
 export const CONTAINER = 'backup-agent';
 

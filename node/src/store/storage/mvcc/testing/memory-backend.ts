@@ -1,5 +1,11 @@
 // An in-memory backend for tests, based on sorted arrays.
-import { assert, compareBytes, concatBytes, crc32c, utf8FromText } from '../../../../foundation/base/index.ts';
+import {
+  assert,
+  compareBytes,
+  concatBytes,
+  crc32c,
+  utf8FromText,
+} from '../../../../foundation/base/index.ts';
 import { finderOf } from '../key-value-backend.ts';
 import type { Bucket, Finder } from '../../backend/bucket.ts';
 import type { PruneFilter, Pruned } from '../../backend/prune.ts';

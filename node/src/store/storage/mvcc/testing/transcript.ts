@@ -6,7 +6,12 @@
 //   lease N | reopen
 //
 // END is the exclusive end of the range, or * for unbounded.
-import { assert, latin1FromBytes, messageOf, utf8FromText } from '../../../../foundation/base/index.ts';
+import {
+  assert,
+  latin1FromBytes,
+  messageOf,
+  utf8FromText,
+} from '../../../../foundation/base/index.ts';
 import { EventType } from '../../../../foundation/wire/gen/kv.ts';
 import type { Event, KeyValue } from '../../../../foundation/wire/gen/kv.ts';
 
