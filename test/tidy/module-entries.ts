@@ -43,6 +43,7 @@ export const MODULE_ENTRIES: Readonly<Record<string, readonly string[]>> = {
   'cluster-access': ['kit-cluster.ts', 'local-cluster.ts'],
   'control-plane': ['static-pods/generate.ts'],
   integrity: ['history/small-file.ts'],
+  'key-import': ['report.ts'],
   kubeadm: ['member.ts', 'mount.ts', 'startup.ts'],
   kubectl: [
     'cluster-operations.ts',

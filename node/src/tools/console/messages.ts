@@ -1,6 +1,6 @@
 // The JSON messages between the console's server and its page: one object per response, or one per
 // line for streamed responses.
-export type { ImportLine, ImportedKey } from '../key-import/index.ts';
+export type { ImportLine, ImportedKey } from '../key-import/report.ts';
 
 /**
  * A possibly binary key. Each invalid UTF-8 byte is encoded as the lone surrogate U+DC00 + byte

@@ -5,7 +5,6 @@ import {
   memberChangeFromBytes,
   quorumOf,
   type Membership,
-  type ClusterMember,
 } from '../../apply/index.ts';
 import { utf8FromText, type MemberId } from '../../../foundation/base/index.ts';
 import { ConfChange, ConfChangeType } from '../../../foundation/wire/gen/raft.ts';

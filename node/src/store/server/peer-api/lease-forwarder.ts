@@ -22,7 +22,7 @@ interface ForwardingMember extends Pick<
   readonly world: Pick<Member['world'], 'clock'>;
   readonly membership: Pick<Member['membership'], 'get'>;
   readonly timekeeper: Pick<Member['timekeeper'], 'renew' | 'renewNow' | 'timeLeft'>;
-  readonly leases: { mustFind(id: LeaseId): { sortedKeys(): LeaseTimes['keys'] } };
+  readonly leases: { mustFind(id: LeaseId): { sortedKeys(): string[] } };
 }
 
 const RETRY_MS = 50;

@@ -45,14 +45,14 @@ export function advertisedUrls(config: ServerConfig, live: LiveTls | undefined):
 interface AdvertisingMember extends Pick<Member, 'config' | 'localId' | 'logger'> {
   readonly world: { readonly clock: Clock };
   readonly membership: {
-    get(id: MemberId): Advertised | undefined;
-    list(): readonly Advertised[];
+    get(id: MemberId): ListedUrls | undefined;
+    list(): readonly ListedUrls[];
   };
   updateMember(...args: Parameters<Member['updateMember']>): Promise<unknown>;
   propose(request: ReturnType<typeof attributesOf>): Promise<unknown>;
 }
 
-type Advertised = Pick<ClusterMember, 'id' | 'peerUrls' | 'clientUrls'>;
+type ListedUrls = Pick<ClusterMember, 'id' | 'peerUrls' | 'clientUrls'>;
 
 /** Builds the request that publishes a member's name and client URLs. */
 export function attributesOf(

@@ -15,7 +15,7 @@ export const REBUILD: Command = {
     if (from === '') throw new UsageError('required flag(s) "from" not set');
     const { pathsOf, requireMember, tool } =
       await import('../../../operations/recovery/offline/world.ts');
-    const { Quarantine } = await import('../../../store/server/index.ts');
+    const { Quarantine } = await import('../../../store/integrity/index.ts');
     const utility = tool();
     await requireMember(utility, pathsOf(dataDir));
     await new Quarantine(utility.world, { dataDir, walDir: '' }).request(from);
