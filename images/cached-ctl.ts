@@ -1,5 +1,6 @@
-// Replaces node/src/tools/cli/ctl-command.ts in the bundle, and runs its CommonJS file. Node's compile
-// cache has only the functions that loading a file compiles. This one has those of a whole run.
+// Replaces node/src/tools/cli/ctl-command.ts in the bundle, and runs its CommonJS file. Node's
+// compile cache has only the functions that loading a file compiles. This one has those of a whole
+// run.
 const { subscribe } = process.getBuiltinModule('node:diagnostics_channel');
 const fs = process.getBuiltinModule('node:fs');
 const { createRequire, getCompileCacheDir } = process.getBuiltinModule('node:module');

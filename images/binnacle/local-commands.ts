@@ -1,5 +1,5 @@
-// Replaces node/src/tools/cli/local-commands.ts in the image, where these commands only explain that they
-// are not supported.
+// Replaces node/src/tools/cli/local-commands.ts in the image, where these commands only explain
+// that they are not supported.
 import type { Program } from '../../node/src/tools/terminal/commands.ts';
 import { boolFlag } from '../../node/src/tools/terminal/flags.ts';
 

@@ -1,4 +1,5 @@
-// Standard Helm chart values, in addition to the keys in node/src/operations/cluster-config/index.ts.
+// Standard Helm chart values, in addition to the keys in
+// node/src/operations/cluster-config/index.ts.
 import { z } from 'zod';
 import {
   domain,

@@ -1,6 +1,6 @@
-// Generates src/foundation/wire/gen/*.ts from the .proto files in this directory: one module of interfaces and
-// codecs per file, plus the field tables for the JSON mapping. Run it with `npm run generate`. The
-// output is committed, so builds do not need it.
+// Generates src/foundation/wire/gen/*.ts from the .proto files in this directory: one module of
+// interfaces and codecs per file, plus the field tables for the JSON mapping. Run it with
+// `npm run generate`. The output is committed, so builds do not need it.
 //
 // 64-bit integers become `number`, except IDs, which become `bigint` (see BIG_FIELDS in
 // field-code.ts).

@@ -1,5 +1,5 @@
-// Generates node/src/tools/console/kubernetes/tables.ts, the field tables of the Kubernetes API, from its
-// .proto files and Go struct tags.
+// Generates node/src/tools/console/kubernetes/tables.ts, the field tables of the Kubernetes API,
+// from its .proto files and Go struct tags.
 //
 //   node node/proto/kubernetes.ts 0.37.2      (needs Go, which fetches the two modules)
 //

@@ -1,5 +1,6 @@
-// Replays the transcripts of the store (node/src/store/storage/mvcc/testdata) on a real etcd and fails
-// where they differ. With --write it puts etcd's output into them instead. $ETCD names the binary.
+// Replays the transcripts of the store (node/src/store/storage/mvcc/testdata) on a real etcd and
+// fails where they differ. With --write it puts etcd's output into them instead. $ETCD names the
+// binary.
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runTranscript } from '../../node/src/store/storage/mvcc/testing/transcript.ts';

@@ -1,5 +1,6 @@
 // A new user's first session, with real processes: start three members, write, read, watch, lose
-// the leader, stop, and restart. Edge cases are tested in node/src/tools/local and test/integration.
+// the leader, stop, and restart. Edge cases are tested in node/src/tools/local and
+// test/integration.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
-// Compares the server's CPU time per unary request on node/src/store/rpc and on grpc-js. Both servers use
-// the same codec and respond to a 256-byte Put without storing it. Each runs in its own process,
-// and its CPU time varies little with other load on the machine.
+// Compares the server's CPU time per unary request on node/src/store/rpc and on grpc-js. Both
+// servers use the same codec and respond to a 256-byte Put without storing it. Each runs in its own
+// process, and its CPU time varies little with other load on the machine.
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
