@@ -41,6 +41,7 @@ export const MODULE_ENTRIES: Readonly<Record<string, readonly string[]>> = {
     'transport.ts',
   ],
   'cluster-access': ['kit-cluster.ts', 'local-cluster.ts'],
+  'cluster-config': ['file.ts'],
   'control-plane': ['static-pods/generate.ts'],
   integrity: ['history/small-file.ts'],
   'key-import': ['report.ts'],

@@ -54,14 +54,6 @@ export function checkKubernetesConfig(
 export function checkConfig(value: unknown): z.ZodSafeParseResult<ClusterConfig> {
   return clusterSchema.safeParse(withoutNulls(value ?? {}));
 }
-export {
-  CLUSTER_TEMPLATE,
-  ConfigFileError,
-  keysForKubernetes,
-  lineOfKey,
-  parseClusterConfig,
-  positionOf,
-} from './file.ts';
 export { parseKitFile, readKitFile } from './kit-reader.ts';
 export { hasClients, kitClientsOf } from './clients.ts';
 export { destinationOf, type DestinationConfig } from './destination.ts';

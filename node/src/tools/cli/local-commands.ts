@@ -4,7 +4,7 @@ import { messageOf, printableLines } from '../../foundation/base/index.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import type { Command, Program } from '../terminal/commands.ts';
 import { boolFlag, textFlag, type Flags } from '../terminal/flags.ts';
-import { ConfigFileError } from '../../operations/cluster-config/index.ts';
+import { ConfigFileError } from '../../operations/cluster-config/file.ts';
 import { STATIC_PODS } from './kubeadm/static-pods/command.ts';
 import {
   Paths,

@@ -1,10 +1,10 @@
 // What became of cluster.yaml: whether it is applied, and which of its settings have no effect.
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../foundation/base/index.ts';
+import { keysForKubernetes } from '../../operations/cluster-config/file.ts';
 import {
   clusterShape,
   hasStandby,
-  keysForKubernetes,
   localEffectOf,
   noEffectWarnings,
   valueAt,

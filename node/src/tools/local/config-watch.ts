@@ -5,8 +5,8 @@ import {
   ConfigFileError,
   lineOfKey,
   parseClusterConfig,
-  type ClusterConfig,
-} from '../../operations/cluster-config/index.ts';
+} from '../../operations/cluster-config/file.ts';
+import type { ClusterConfig } from '../../operations/cluster-config/index.ts';
 import { localBackupProblems } from './backup-location.ts';
 import { readConfigIfThere } from './files.ts';
 import type { Notices } from './notices.ts';

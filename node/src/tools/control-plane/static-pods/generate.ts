@@ -11,7 +11,7 @@ import {
   ConfigFileError,
   parseClusterConfig,
   positionOf,
-} from '../../../operations/cluster-config/index.ts';
+} from '../../../operations/cluster-config/file.ts';
 import { staticPodProblems } from './checks.ts';
 import { backupPod } from './manifest.ts';
 import { NODE_COMMAND } from './node-command.ts';
