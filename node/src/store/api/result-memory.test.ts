@@ -2,6 +2,8 @@
 import { expect, test, vi } from 'vitest';
 import { sizeOfWrite } from '../apply/index.ts';
 import { utf8FromText } from '../../foundation/base/index.ts';
+import { KeyValue } from '../../foundation/wire/gen/kv.ts';
+import { decode } from '../../foundation/wire/index.ts';
 import * as rpc from '../../foundation/wire/gen/rpc.ts';
 import { kvService } from './kv.ts';
 import { leaseService } from './lease.ts';
@@ -44,13 +46,23 @@ function reservingCall() {
   return Object.assign(new FakeCall(), { backpressure });
 }
 
-/** Calls `onRead` with the size of the values of each read from the store. */
-function spyOnReads({ store }: FakeMember, onRead: (bytes: number) => void) {
-  const range = store.range.bind(store);
-  vi.spyOn(store, 'range').mockImplementation((...args) => {
-    const result = range(...args);
-    onRead(result.kvs.reduce((sum, { value }) => sum + value.length, 0));
-    return result;
+/** Calls `onRead` with the size of each value that a cursor reads, and `onPause` between steps. */
+function spyOnReads({ store }: FakeMember, onRead: (bytes: number) => void, onPause = () => {}) {
+  const openRange = store.openRange.bind(store);
+  vi.spyOn(store, 'openRange').mockImplementation((...args) => {
+    const cursor = openRange(...args);
+    const read = cursor.read.bind(cursor);
+    cursor.read = function* (sink, memory) {
+      const add = (encoded: Uint8Array, following: number) => {
+        onRead(decode(KeyValue, encoded).value.length);
+        sink.add(encoded, following);
+      };
+      for (const _ of read({ add }, memory)) {
+        onPause();
+        yield;
+      }
+    };
+    return cursor;
   });
 }
 
@@ -90,7 +102,12 @@ test('a write is charged for long keys, and for reading its own puts', async () 
 test('a comparison reads the values of a range a few at a time', async () => {
   const { member } = await skewed();
   let mostBytes = 0;
-  spyOnReads(member, (bytes) => (mostBytes = Math.max(mostBytes, bytes)));
+  let stepBytes = 0;
+  spyOnReads(
+    member,
+    (bytes) => (mostBytes = Math.max(mostBytes, (stepBytes += bytes))),
+    () => (stepBytes = 0),
+  );
   const compare = rpc.Compare.create({
     ...ALL,
     target: rpc.CompareTarget.VALUE,
