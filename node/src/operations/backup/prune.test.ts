@@ -2,6 +2,7 @@ import { beforeEach, expect, test, vi } from 'vitest';
 import { updateManifest } from './manifest-store.ts';
 import type { Manifest } from './manifest.ts';
 import { prune, type PruneOptions } from './prune.ts';
+import { TestLog, TestTimeline } from './testing/archives.ts';
 import { explicitly, manifestAt } from './testing/manifests.ts';
 import { MemoryDestination } from './testing/memory-destination.ts';
 
@@ -93,4 +94,38 @@ test('a name that two clusters use is not pruned', async () => {
   await add(20);
   await add(1, { cluster: { name: 'shop', id: 'def' }, lineage: { instance: 'def', follows: [] } });
   expect(await prune(destination, WEEK)).toMatchObject({ deleted: [], shared: ['shop'] });
+});
+
+test('an expired backup is removed from the destination, unless it is locked', async () => {
+  const old = await add(20);
+  await add(1);
+  const isStored = () => destination.objects.keys().some((name) => name.startsWith(old));
+  destination.lockMs = Infinity;
+  expect(await prune(destination, WEEK)).toMatchObject({ deleted: [], locked: 1 });
+  expect(isStored()).toBe(true);
+  destination.lockMs = 0;
+  expect(await prune(destination, WEEK)).toMatchObject({ deleted: [{ name: old }], locked: 0 });
+  expect(isStored()).toBe(false);
+});
+
+test("the archive's base backups are left to the archiver", async () => {
+  const start = new TestLog().timestamp(Date.now() - 30 * DAY_MS);
+  const cluster = { name: 'shop', id: 'abc' };
+  const timeline = await TestTimeline.create(destination, { id: '0001-00000000', cluster, start });
+  behindDays = 30;
+  const base = manifestAt(new Date(start.timeMs).toISOString(), { reason: 'archive' });
+  await timeline.addBase(base, start, start);
+  const old = await add(20);
+  await add(1);
+  expect(await deletedBy()).toEqual([old]);
+});
+
+test('a default does not expire backups whose retention is unknown', async () => {
+  await add(20);
+  await add(1);
+  const byDefault = { ...WEEK, explicit: [], isConfigured: false };
+  expect(await prune(destination, byDefault)).toMatchObject({
+    deleted: [],
+    advice: [expect.stringContaining('no record of their retention')],
+  });
 });

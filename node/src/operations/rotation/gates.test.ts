@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseReport, shortfalls, type MemberConditions, type MemberReport } from './gates.ts';
+import { SPARE_ORDINAL } from '../kubernetes/index.ts';
 import { testKit } from '../cluster-config/testing/kit.ts';
 
 const BODY = JSON.stringify({
@@ -72,4 +73,47 @@ it('names every pod that is missing, whatever the reason', () => {
     { pod: 'binnacle-2', reason: 'was not queried' },
   ]);
   expect(shortfalls(GATE, testKit(), 0, reports)).toEqual([]);
+});
+
+it('checks the certificates too once the policy is applied, but only if the gate names any', () => {
+  expect(against({ ...GATE, leaves: { server: 'cc', peer: 'bb' } })).toContain('still presents');
+  expect(against(GATE, { server: undefined, peer: undefined })).toBeUndefined();
+});
+
+it('waits for the temporary member of a volume replacement if it reports', () => {
+  const spare = `binnacle-${SPARE_ORDINAL}`;
+  const podsFor = (report: MemberReport | string) =>
+    shortfalls(GATE, testKit(), 0, new Map([[spare, report]])).map(({ pod }) => pod);
+  expect([podsFor({ ...REPORT, policy: undefined }), podsFor('has no pod')]).toEqual([[spare], []]);
+});
+
+it.each([
+  ['onlyRunning', ['binnacle-0', 'binnacle-1']],
+  ['onlyServing', ['binnacle-0', 'binnacle-2']],
+])('with %s, waits for %j', (option, pods) => {
+  const outdated = { ...REPORT, advertise: ['http://c'] };
+  const reports = new Map<string, MemberReport | string>([
+    ['binnacle-0', outdated],
+    ['binnacle-1', { ...outdated, policy: undefined }],
+    ['binnacle-2', { ...outdated, server: undefined }],
+    ['binnacle-3', 'has no pod'],
+  ]);
+  const found = shortfalls({ ...GATE, [option]: true }, testKit(), 4, reports);
+  expect(found.map(({ pod }) => pod)).toEqual(pods);
+});
+
+it('waits until a member knows the old CAs', () => {
+  const knowing = (...oldCas: string[]) => ({ clients: { oldCas, oldCaIdleMs: 0, outdated: [] } });
+  const gate = { title: '', oldCas: ['01'] };
+  expect(against(gate, knowing())).toBe('has not asked its clients to reconnect yet');
+  expect(against(gate, knowing('01'))).toBeUndefined();
+});
+
+it('reads a report with absent, null and ill-typed fields', () => {
+  expect(parseReport('{"dialed":null,"advertise":{"peer":["https://p",7]}}')).toMatchObject({
+    server: undefined,
+    advertise: ['https://p'],
+    dialedUrls: [],
+  });
+  expect(() => parseReport('{"server":{}}')).toThrow('lacks a leaf certificate');
 });

@@ -1,5 +1,5 @@
 // Edge cases of the planner that the simulation rarely reaches.
-import { generateKeyPairSync, webcrypto } from 'node:crypto';
+import { generateKeyPairSync } from 'node:crypto';
 import { beforeEach, expect, it } from 'vitest';
 import { CONFIG_MAPS, SECRETS, type Secret } from '../kubernetes/index.ts';
 import { act } from './secrets/act.ts';
@@ -109,7 +109,7 @@ it('migrates trust from a CA with another key type, as cert-manager may have lef
       signingKey: privateKey.toCryptoKey(algorithm, true, ['sign']),
       extensions: [new x509.BasicConstraintsExtension(true)],
     },
-    webcrypto as unknown as Crypto, // Node's and the DOM's declarations of the same interface
+    crypto,
   );
   planner.change('binnacle-ca', {
     'tls.crt': certificate.toString('pem'),

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { nextPolicy, parsePolicy, targetPolicy, writePolicy } from './policy.ts';
+import { mergePolicies, nextPolicy, parsePolicy, targetPolicy, writePolicy } from './policy.ts';
 import type { Policy } from './policy.ts';
 
 const MODES = ['plain', 'server', 'mutual'] as const;
@@ -56,4 +56,24 @@ it('reads what it writes, and nothing else', () => {
   for (const policy of ALL) expect(parsePolicy(writePolicy(policy))).toEqual(policy);
   for (const text of ['', '{}', 'null', '{"accept":"off","advertise":"http"}'])
     expect(parsePolicy(text)).toBeUndefined();
+});
+
+it('accepts both between plaintext and TLS, even if the advertised scheme is the same', () => {
+  const both = { accept: 'both', advertise: 'http' };
+  expect(nextPolicy({ accept: 'mutual', advertise: 'http' }, targetPolicy('plain'))).toEqual(both);
+});
+
+it.each([
+  ['server', ['mutual', 'server', 'both'], 'server'],
+  ['mutual', ['both', 'server'], 'server'],
+  ['plain', ['server', 'both'], 'both'],
+] as const)('on the way to %s, the copies %j mean %s', (mode, accepts, accept) => {
+  const copies = accepts.map((one): Policy => ({ accept: one, advertise: 'https' }));
+  expect(mergePolicies(copies, targetPolicy(mode))).toEqual({ accept, advertise: 'https' });
+});
+
+it('writes the number of reinstatements', () => {
+  expect(JSON.parse(writePolicy(targetPolicy('mutual'), { reinstatements: 2 }))).toMatchObject({
+    reinstatements: 2,
+  });
 });

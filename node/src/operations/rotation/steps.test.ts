@@ -250,3 +250,33 @@ test('declared clients get their grace period once they have certificates', asyn
     'done: gate',
   ]);
 });
+
+test('without declared clients, requiring certificates waits only for the members', async () => {
+  const { steps } = await install({ mode: 'server' });
+  expect(await steps(testKit())).toEqual(['set-policy mutual/https: gate', 'done: gate']);
+});
+
+test('declared clients delay no other change of the mode', async () => {
+  const clients = [testClient({ name: 'shop' })];
+  const server = await install({ mode: 'server' });
+  expect(await server.steps({ ...testKit({ mode: 'plain' }), clients }, 'set-policy')).toEqual([
+    'set-policy both/https: gate',
+  ]);
+  const plain = await install({ mode: 'plain' });
+  expect(await plain.steps({ ...testKit(), clients })).toContain(
+    'set-policy mutual/https: gate, grace',
+  );
+});
+
+test('plaintext is advertised at once, however new the certificates are', async () => {
+  const { steps } = await install({});
+  const lines = await steps(testKit({ mode: 'plain', certificateGeneration: 2 }));
+  expect(lines).toContain('write-leaf server');
+  expect(lines).toContain('set-policy both/http: gate, no grace left');
+});
+
+test('members without TLS need not load certificates', async () => {
+  const { planner } = await install({ mode: 'plain' });
+  const [{ gate }] = await planner.look(testKit({ mode: 'plain' }));
+  expect(gate).not.toHaveProperty('leaves');
+});

@@ -107,6 +107,22 @@ test('what precedes the last base backup before the window is deleted', async ()
   expect(notes).toEqual(['deleted 7 objects that are no longer needed']);
 });
 
+test('a segment is kept if the first needed base backup starts inside it', async () => {
+  const log = new TestLog();
+  const [start, middle, end] = [0, 1, 2].map((hour) => log.timestamp(Date.parse(setHour(hour))));
+  const timeline = await TestTimeline.create(destination, {
+    id: CURRENT,
+    cluster: SHOP,
+    start: start!,
+  });
+  const segments = await timeline.addSegments(log, start!, end!);
+  await timeline.addBase(manifestAt(setHour(2), { reason: 'archive' }), middle!, end!);
+  const tail = log.timestamp(Date.parse(setHour(10)));
+  await timeline.addSegments(log, end!, tail);
+  expect(await pruneAt(tail)).toBe(true);
+  expect(segments.map(exists)).toEqual([true]);
+});
+
 test('nothing is deleted unless the tail can be restored', async () => {
   const { tail } = await archive(CURRENT, 0, 10, [1, 4]);
   const count = destination.objects.size;
