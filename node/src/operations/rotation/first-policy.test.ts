@@ -35,3 +35,11 @@ test('a step that changes the trust waits for the policy', async () => {
     plan(inputOf({ ...observed, ...more }, ISSUER_SETTINGS.provided)).action.kind;
   expect([kindOf({}), kindOf({ policy: undefined })]).toEqual(['reinstate', 'set-policy']);
 });
+
+test("the user's certificates get a policy even if they lack a name", () => {
+  const input = inputOf(
+    { sources: leaves, leaves, trust, policy: undefined },
+    ISSUER_SETTINGS.provided,
+  );
+  expect(plan({ ...input, kit: { ...input.kit, name: 'renamed' } }).action.kind).toBe('set-policy');
+});

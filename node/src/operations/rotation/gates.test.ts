@@ -21,7 +21,7 @@ function against(gate: MemberConditions, change: Partial<MemberReport> = {}): st
 }
 
 it('reads a report', () => {
-  expect(REPORT).toEqual({
+  expect(parseReport(BODY)).toEqual({
     policy: { accept: 'both', advertise: 'https' },
     advertise: ['https://p', 'https://c'],
     server: { leaf: 'aa', trust: ['01', '02'] },

@@ -118,3 +118,16 @@ test('a root that only clients trust does not become active', () => {
   const separate = { ...fromIssuing, client: fromNext.client };
   expect(stagesOf(combined(trustOf(), separate), 'client')).toEqual(['CN=next active']);
 });
+
+test('a certificate that none of its CAs has signed adds nothing to the record', () => {
+  const leaves = byRole((role) => ({ ...fromNext[role], bundle: pemOf(old) }));
+  expect(stagesOf(combined(trustOf(signersOf(old)), leaves))).toEqual(['CN=old active']);
+});
+
+test('a renewed copy of a CA replaces the recorded one', async () => {
+  const terms = { lifetimeDays: 5000, now: NOW };
+  const renewed = await renewAuthority(await readAuthority(next.pair), terms);
+  const leaves = byRole((role) => ({ ...fromNext[role], bundle: renewed }));
+  const [signer] = combined(trustOf(signersOf(next)), leaves).trust.signers;
+  expect(signer?.ca.validToDate.getTime()).toBeGreaterThan(next.ca.validToDate.getTime());
+});

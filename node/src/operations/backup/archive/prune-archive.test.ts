@@ -151,6 +151,19 @@ test('an expired timeline keeps its record until its last segment is deleted', a
   expect([...earlier.segments, timelineObject(EARLIER)].filter(exists)).toEqual([]);
 });
 
+test('an expired timeline is deleted whatever its indexes are', async () => {
+  const log = new TestLog(5_000_000_000);
+  const [start, end] = [0, 1].map((hour) => log.timestamp(Date.parse(setHour(hour))));
+  const timeline = await TestTimeline.create(destination, {
+    id: EARLIER,
+    cluster: SHOP,
+    start: start!,
+  });
+  const segments = await timeline.addSegments(log, start!, end!);
+  await pruneAt((await archive(CURRENT, 3, 12, [4])).tail);
+  expect(segments.map(exists)).toEqual([false]);
+});
+
 test('after twenty locked segments, the newer ones are not tried', async () => {
   const { segments, tail } = await archive(CURRENT, 0, 32, [25]);
   const rejected = lock(() => true);

@@ -18,7 +18,7 @@ import {
   type TestCa,
 } from '../testing/inputs.ts';
 import { ISSUER_SETTINGS } from '../testing/issuers.ts';
-import { certManagerOffer, planProbe } from './cert-manager.ts';
+import { certManagerOffer, nextCas, planProbe } from './cert-manager.ts';
 
 const OWN_CA = ISSUER_SETTINGS['cert-manager'];
 const COMPANY = ISSUER_SETTINGS['own Issuer'];
@@ -150,4 +150,18 @@ test('the offer includes a renewed copy of the own CA', async () => {
   expect('kind' in offer ? [] : offer.peer.alsoTrusted.map(String).join('')).toContain(
     pemOf(renewed).trim(),
   );
+});
+
+test('a certificate without a CA shows nothing about the issuer', () => {
+  const probe = { ...fromOther.server, bundle: '' };
+  expect(nextOf(settled(COMPANY, { probe }))).not.toContain('a newer CA certificate');
+  const { kit, observed } = settled(COMPANY, { sources: NO_LEAVES });
+  expect(nextCas(kit, observed, NOW)).toEqual([]);
+});
+
+test('a self-signed certificate is rejected', async () => {
+  const { pair } = await newCa('CN=root', 50);
+  const leaf = { pair, bundle: pair.certificate };
+  const input = settled(COMPANY, { sources: { ...sources, client: leaf } });
+  expect(nextOf(input)).toContain('fail: Secret binnacle-client-issued has a self-signed');
 });

@@ -109,3 +109,12 @@ test('a configured trust bundle must have a certificate', () => {
   });
   expect(actionFor(pemOf(root)).kind).toBe('create-authority');
 });
+
+test('the plan does not deploy a rejected source', () => {
+  const rejections = [{ role: 'peer', message: 'it lacks a name', isFirst: true }] as const;
+  const input = inputOf({ sources }, ISSUER_SETTINGS.provided);
+  expect([plan(input).action.kind, plan({ ...input, rejections }).action.kind]).toEqual([
+    'record-ca',
+    'fail',
+  ]);
+});
