@@ -3,7 +3,7 @@ import { LIBRARIES_MARK, packageComponents, sbomTemplate, type Component } from 
 
 const input = { version: '1.0.0', nodeVersion: '26.0.0', nodeHashes: ['ab'], packages: [] };
 const parse = (text: string): { serialNumber: string; components: Component[] } =>
-  JSON.parse(text.replace(LIBRARIES_MARK, '')) as never; // the fields that are read here
+  JSON.parse(text.replace(LIBRARIES_MARK, ''));
 
 test('lists each bundled package with its locked version and hash', () => {
   const packages = packageComponents(['node_modules/@peculiar/x509', 'node_modules/bcryptjs']);

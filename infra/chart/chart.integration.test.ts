@@ -206,8 +206,10 @@ describe.concurrent('conventions', () => {
       backup: { enabled: true },
     });
     for (const { metadata } of objects) expect(metadata.labels['team']).toBe('storage');
-    const { spec } = find(objects, 'StatefulSet', 'binnacle') as unknown as {
-      spec: { selector: object; template: { metadata: object }; volumeClaimTemplates: object };
+    const spec = find(objects, 'StatefulSet', 'binnacle')['spec'] as {
+      selector: object;
+      template: { metadata: object };
+      volumeClaimTemplates: object;
     };
     expect(textOf(spec.template.metadata)).toContain('"team":"storage"');
     expect(textOf([spec.selector, spec.volumeClaimTemplates])).not.toContain('team');

@@ -15,7 +15,10 @@ interface StatefulSetSpec {
   readonly replicas: number;
   readonly template: object;
   readonly volumeClaimTemplates: readonly [
-    { readonly spec: { readonly resources: { readonly requests: { readonly storage: string } } } },
+    {
+      readonly metadata: object;
+      readonly spec: { readonly resources: { readonly requests: { readonly storage: string } } };
+    },
   ];
 }
 
@@ -176,7 +179,7 @@ describe.concurrent('volume expansion', () => {
     needsHelm(test);
     const installed = await live({});
     const [claim] = (installed['spec'] as StatefulSetSpec).volumeClaimTemplates;
-    const { metadata } = claim as unknown as KubernetesObject;
+    const { metadata } = claim;
     expect(metadata).toHaveProperty('annotations');
     Reflect.deleteProperty(metadata, 'annotations');
     const objects = await upgradeOf([installed], {});

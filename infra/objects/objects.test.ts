@@ -400,9 +400,7 @@ describe('the StatefulSet', () => {
 
 describe('kit.json', () => {
   const kitFileOf = (input: ClusterConfigInput) => {
-    const { data } = only(render(input), 'ConfigMap', '-config') as unknown as {
-      data: Record<string, string>;
-    };
+    const data = only(render(input), 'ConfigMap', '-config')['data'] as Record<string, string>;
     return parseKitFile(data['kit.json']!, 'kit.json');
   };
 

@@ -228,10 +228,11 @@ export class TestStatefulSet {
   }
 
   get events(): { reason: string; message: string }[] {
-    return this.api.all('events', this.namespace) as unknown as {
-      reason: string;
-      message: string;
-    }[]; // Events have both
+    return this.api.all('events', this.namespace).map(({ reason, message, ...rest }) => ({
+      ...rest,
+      reason: String(reason),
+      message: String(message),
+    }));
   }
 
   async untilReady(replicas: number, timeoutMs = 55_000): Promise<void> {

@@ -84,7 +84,7 @@ data:
 export async function notes(values: Values): Promise<string> {
   const objects = await template({ ...values, extraDeploy: [NOTES] });
   const found = objects.find(({ metadata }) => metadata.name === 'notes');
-  return (found as unknown as { data: { text: string } }).data.text; // the ConfigMap above
+  return (found!['data'] as { text: string }).text; // the ConfigMap above
 }
 
 /** Values that set each dotted path. */

@@ -109,7 +109,8 @@ test('an unknown annotation hides only itself, and an unknown bucket nothing of 
     podAnnotations: { role: value, team: 'a' },
     backup: { enabled: true, destination: { kind: 's3', s3: { bucket: value } } },
   });
-  const preview = await declared(given(pulumi.output(pulumi.unknown as never)));
+  // @ts-expect-error the SDK's marker for an unknown value has no type of its own
+  const preview = await declared(given(pulumi.output(pulumi.unknown)));
   const { members } = await declared(given('known'));
   expect(preview.members).toEqual(
     withValueAt(members, ['template', 'metadata', 'annotations', 'role'], UNKNOWN),

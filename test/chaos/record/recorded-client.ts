@@ -1,5 +1,5 @@
 // The typed client, with every message that it sends and receives recorded on a tape.
-import type { ClientDuplexStream } from '@grpc/grpc-js';
+import type { Writable } from 'node:stream';
 import { wasNotExecuted } from '../../../node/src/foundation/client/retry.ts';
 import { KvClient } from '../../../node/src/foundation/client/kv.ts';
 import { LeaseClient } from '../../../node/src/foundation/client/lease.ts';
@@ -96,14 +96,9 @@ class RecordingTransport extends Transport {
     // The path determines the message types.
     const path: string = method.path;
     if (path === WatchService.watch.path) {
-      const call = opened.call as unknown as ClientDuplexStream<WatchRequest, WatchResponse>;
-      recordWatch(call, tape, name, hostOf(opened.endpoint.url));
+      recordWatch(opened.call, tape, name, hostOf(opened.endpoint.url));
     } else if (path === LeaseService.leaseKeepAlive.path) {
-      const call = opened.call as unknown as ClientDuplexStream<
-        LeaseKeepAliveRequest,
-        LeaseKeepAliveResponse
-      >;
-      recordKeepAlive(call, tape, name, path);
+      recordKeepAlive(opened.call, tape, name, path);
     }
     return opened;
   }
@@ -131,7 +126,7 @@ class Attempts {
 }
 
 /** Calls `sent` with each message before it is written. */
-function onWrite<Req, Res>(call: ClientDuplexStream<Req, Res>, sent: (message: Req) => void): void {
+function onWrite<Req>(call: Writable, sent: (message: Req) => void): void {
   // The only overload that the client uses.
   const write = call.write.bind(call) as (message: Req) => boolean;
   call.write = (message: Req): boolean => {
@@ -140,19 +135,14 @@ function onWrite<Req, Res>(call: ClientDuplexStream<Req, Res>, sent: (message: R
   };
 }
 
-function recordWatch(
-  call: ClientDuplexStream<WatchRequest, WatchResponse>,
-  tape: Tape,
-  client: string,
-  host: string,
-): void {
+function recordWatch(call: Writable, tape: Tape, client: string, host: string): void {
   const stream = tape.watchOpened(client, host);
   let isOpen = true;
   const close = (): void => {
     if (isOpen) tape.watchClosed(stream);
     isOpen = false;
   };
-  onWrite(call, (request) => tape.watchRequested(stream, request));
+  onWrite(call, (request: WatchRequest) => tape.watchRequested(stream, request));
   call.on('data', (response: WatchResponse) => {
     if (isOpen) tape.watchResponse(stream, response);
   });
@@ -160,14 +150,9 @@ function recordWatch(
   call.on('end', close);
 }
 
-function recordKeepAlive(
-  call: ClientDuplexStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>,
-  tape: Tape,
-  client: string,
-  path: string,
-): void {
+function recordKeepAlive(call: Writable, tape: Tape, client: string, path: string): void {
   const pending: { readonly id: bigint; readonly record: TapeRecord }[] = [];
-  onWrite(call, (request) => {
+  onWrite(call, (request: LeaseKeepAliveRequest) => {
     pending.push({ id: request.id, record: tape.called(client, path, request) });
   });
   call.on('data', (response: LeaseKeepAliveResponse) => {

@@ -1,19 +1,16 @@
 // An in-memory socket that records writes and delivers scripted input.
-import { EventEmitter } from 'node:events';
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import { concatBytes } from '../../../node/src/foundation/base/bytes.ts';
 
-export class FakeSocket extends EventEmitter {
-  destroyed = false;
-  readonly writableLength = 0;
+export class FakeSocket extends Socket {
+  override destroyed = false;
   private readonly written: Uint8Array[] = [];
   private ended = false;
   private paused = false;
 
-  /** The part of node:net's socket that connections use. */
-  asSocket(): Socket {
-    // A connection asks for nothing else; what is missing would throw.
-    return this as unknown as Socket;
+  constructor() {
+    // Otherwise, node:net replaces `write` when the input ends.
+    super({ allowHalfOpen: true });
   }
 
   get output(): Uint8Array {
@@ -25,36 +22,40 @@ export class FakeSocket extends EventEmitter {
     return this.ended || this.destroyed;
   }
 
-  write(bytes: Uint8Array): boolean {
+  override write(bytes: Uint8Array): boolean {
     if (this.isOver) throw new Error('written behind the end');
     // Slice of a Buffer is a view, and its memory is used again.
     this.written.push(Uint8Array.from(bytes));
     return true;
   }
 
-  end(): void {
+  override end(): this {
     this.ended = true;
+    return this;
   }
 
-  destroy(): void {
-    if (this.destroyed) return;
+  override destroy(): this {
+    if (this.destroyed) return this;
     this.destroyed = true;
     this.emit('close');
+    return this;
   }
 
-  pause(): void {
+  override pause(): this {
     this.paused = true;
+    return this;
   }
 
-  resume(): void {
+  override resume(): this {
     this.paused = false;
+    return this;
   }
 
-  isPaused(): boolean {
+  override isPaused(): boolean {
     return this.paused;
   }
 
-  cork(): void {}
+  override cork(): void {}
 
-  uncork(): void {}
+  override uncork(): void {}
 }

@@ -111,7 +111,7 @@ export class H2Server {
     const dispatcher = new Dispatcher(environment);
     for (const entry of METHODS) dispatcher.register(entry);
     this.connection = new Connection(
-      this.socket.asSocket(),
+      this.socket,
       { remoteAddress: 'fuzz', certificateCommonName: undefined, isSecure: false },
       {
         clock: this.clock,

@@ -1,7 +1,7 @@
 // Plain HTTP on the client port: every request gets exactly one valid response.
 import { SILENT_LOGGER } from '../../../node/src/foundation/base/logger.ts';
 import { httpEndpoints } from '../../../node/src/store/api/http-endpoints.ts';
-import type { MemberApi } from '../../../node/src/store/api/member-api.ts';
+import { FakeClock } from '../../../node/src/foundation/base/testing/fake-clock.ts';
 import { EtcdError } from '../../../node/src/foundation/base/errors.ts';
 import type { HttpRequest, HttpResponder } from '../../../node/src/store/rpc/http/exchange.ts';
 import { ClientPorts } from '../../../node/src/store/server/ports/client-ports.ts';
@@ -27,7 +27,8 @@ function portsOf(situation: number): ClientPorts {
     linearizableRead: async () => {
       if ((situation & 64) !== 0) throw new EtcdError('Timeout');
     },
-    disk: { isStalled: false },
+    progress: { healthProblem: undefined },
+    world: { clock: new FakeClock() },
     store: { range: () => ({}) },
   };
   const deps = {
@@ -39,7 +40,7 @@ function portsOf(situation: number): ClientPorts {
   };
   // Responding needs none of its servers or services.
   const ports = Object.create(ClientPorts.prototype) as ClientPorts;
-  const endpoints = httpEndpoints(member as unknown as MemberApi, '3.7.3', SILENT_LOGGER);
+  const endpoints = httpEndpoints(member, '3.7.3', SILENT_LOGGER);
   return Object.assign(ports, { deps, endpoints, metricsPage: { textFor: async () => 'x 1\n' } });
 }
 

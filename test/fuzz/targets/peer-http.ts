@@ -7,7 +7,7 @@ import { FakeClock } from '../../../node/src/foundation/base/testing/fake-clock.
 import { encodeMessageFrame } from '../../../node/src/store/peer/codec/message.ts';
 import { newContext } from '../../../node/src/store/peer/context.ts';
 import { Routes } from '../../../node/src/store/peer/routes.ts';
-import type { Member } from '../../../node/src/store/server/member/member.ts';
+import { FakeMember } from '../../../node/src/store/api/testing/fake-member.ts';
 import { bytesFromIds } from '../../../node/src/store/server/peer-api/renewal-body.ts';
 import { encode } from '../../../node/src/foundation/wire/codec.ts';
 import { LeaseInternalRequest } from '../../../node/src/foundation/wire/gen/lease.ts';
@@ -25,7 +25,10 @@ import type { Target } from '../engine/target.ts';
 import { FakeResponse, fakeRequest } from '../support/fake-http.ts';
 import { httpRoutes } from '../../../node/src/store/peer/index.ts';
 import { PEER_ROUTES } from '../../../node/src/foundation/wire/peer-routes.ts';
-import { peerEndpoints } from '../../../node/src/store/server/peer-api/peer-endpoints.ts';
+import {
+  peerEndpoints,
+  type ServingMember,
+} from '../../../node/src/store/server/peer-api/peer-endpoints.ts';
 import { Parts, expectSame, expectThat, partOf } from './input.ts';
 
 const CLUSTER = 0xc1n;
@@ -34,13 +37,17 @@ const REMOTE = 0xb2n;
 const REMOVED = 0xdeadn;
 const STATUSES = new Set([200, 204, 400, 403, 404, 405, 408, 410, 412, 413, 500, 503, 505]);
 
-/** The part of a member that the routes use. */
-const member = {
+const { leaseTable: leases } = await FakeMember.start();
+leases.grant(7n, 10);
+
+const member: ServingMember = {
+  leases,
+  admitResult() {},
   config: { keepClusterVersion: false },
   membership: {
     clusterId: CLUSTER,
     clusterVersion: '3.7.0',
-    downgrade: { enabled: false },
+    downgrade: { enabled: false, targetVersion: '' },
     list: () => [
       { id: LOCAL, name: 'm', peerUrls: ['http://m'], clientUrls: [], isLearner: false },
     ],
@@ -75,7 +82,7 @@ const member = {
     renew: () => Promise.reject(new EtcdError('LeaseNotFound')),
     timeLeft: async () => ({ ttl: 5, grantedTtl: 10, keys: ['k', '\xff'] }),
   },
-} as unknown as Member; // the routes use no more of it
+};
 
 class World {
   readonly processed: Message[] = [];

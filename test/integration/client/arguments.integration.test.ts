@@ -51,12 +51,15 @@ test('an odd argument works or is named, and harms no other call', async () => {
 
 test('a value of another type is rejected, not converted', async () => {
   for (const options of [{ prefix: 1 }, { limit: '5' }, { timeoutMs: '5' }])
-    await expect(client.range('a', options as never)).rejects.toThrow(TypeError);
-  await expect(client.put('a', '', { lease: false as never })).rejects.toThrow('lease is false');
+    // @ts-expect-error each option has the wrong type
+    await expect(client.range('a', options)).rejects.toThrow(TypeError);
+  // @ts-expect-error a lease is not a boolean
+  await expect(client.put('a', '', { lease: false })).rejects.toThrow('lease is false');
 });
 
 test('a missing key compares as 0, and a URL is an endpoint', async () => {
-  const endpoints = cluster.endpoints.map((url) => new URL(url)) as never;
+  const endpoints = cluster.endpoints.map((url) => new URL(url));
+  // @ts-expect-error an untyped caller could pass URL objects
   using other = new Client({ endpoints, tls: cluster.clientTls! });
   const kv = await other.get('missing');
   const { succeeded } = await other
@@ -86,18 +89,24 @@ test('an order is honored, and an option that a method cannot honor is rejected'
     'no countOnly': () => all({ countOnly: true }),
     'sort.direction': () => all({ sort: { by: 'key', direction: -1 } }),
     '"down"': () => all({ sort: { by: 'key', order: 'down' } }),
-    '"prefx"': () => other.range('sorted/', { prefx: true } as never),
-    '"leaseId"': () => other.put('sorted/d', '', { leaseId: 5n } as never),
-    'must be an object': () => other.put('sorted/d', '', 5n as never),
-    'must be a boolean': () => other.delete('sorted/', { prefix: 'false' } as never),
+    // @ts-expect-error a misspelt option
+    '"prefx"': () => other.range('sorted/', { prefx: true }),
+    // @ts-expect-error an unknown option
+    '"leaseId"': () => other.put('sorted/d', '', { leaseId: 5n }),
+    // @ts-expect-error a lease in place of the options
+    'must be an object': () => other.put('sorted/d', '', 5n),
+    // @ts-expect-error text in place of a boolean
+    'must be a boolean': () => other.delete('sorted/', { prefix: 'false' }),
     'tx.get': () => other.transaction((tx) => Reflect.apply(tx.get, tx, prefix)),
     'tx.delete': () => other.transaction((tx) => Reflect.apply(tx.delete, tx, prefix)),
-    '"tsl"': async () => new Client({ endpoints: cluster.endpoints, tsl: {} } as never),
+    // @ts-expect-error a misspelt option
+    '"tsl"': async () => new Client({ endpoints: cluster.endpoints, tsl: {} }),
   };
   for (const [text, call] of Object.entries(calls)) await expect(call).rejects.toThrow(text);
   // Each would count as true, and delete the whole prefix.
   for (const odd of [Promise.resolve(false), () => false, Buffer.from('a'), [], -1])
-    await expect(other.delete('sorted/', { prefix: odd } as never)).rejects.toThrow('a boolean');
+    // @ts-expect-error none of them is a boolean
+    await expect(other.delete('sorted/', { prefix: odd })).rejects.toThrow('a boolean');
   // Each would count as a revision that no key has reached, or as none.
   for (const odd of [new Date(), []])
     await expect(all({ minModRevision: odd })).rejects.toThrow('a finite number');

@@ -204,8 +204,8 @@ async function settle(api: Api, client: Client, owner: string, result: unknown):
     Record<string, () => unknown>
   >;
   const txn = client.txn();
-  if (owner === 'compare') await txn.if(result as never).commit();
-  else if (owner === 'op') await txn.thenDo(result as never).commit();
+  if (owner === 'compare') await txn.if(result as Parameters<typeof txn.if>[0]).commit();
+  else if (owner === 'op') await txn.thenDo(result as Parameters<typeof txn.thenDo>[0]).commit();
   else if (result instanceof api.Watch) await result.created.finally(() => result.cancel());
   else if (next) await Readable.from(result as AsyncIterable<unknown>).toArray();
   else if (!(result instanceof api.Client))

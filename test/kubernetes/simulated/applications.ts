@@ -1,7 +1,7 @@
 // One member with its real tracking of connections, and an application of each kind.
 import { X509Certificate } from 'node:crypto';
 import { EventEmitter } from 'node:events';
-import type { Clock, Logger } from '../../../node/src/foundation/base/index.ts';
+import { SILENT_LOGGER, type Clock } from '../../../node/src/foundation/base/index.ts';
 import type { KitFile } from '../../../node/src/operations/cluster-config/index.ts';
 import { CONFIG_MAPS, PODS, STATEFUL_SETS } from '../../../node/src/operations/kubernetes/index.ts';
 import { fingerprintOf } from '../../../node/src/foundation/pki/index.ts';
@@ -37,7 +37,7 @@ export class Applications extends Planner {
     wallMs: () => this.nowMs,
     after: (_: number, work: () => void) => work(),
   } as Clock; // nothing else is used
-  private readonly connections = new TlsConnections(this.clock, { warn() {} } as unknown as Logger);
+  private readonly connections = new TlsConnections(this.clock, SILENT_LOGGER);
   private readonly clients = new OutdatedClients(this.connections, this.clock);
   private readonly task = new CertificateTask(
     {

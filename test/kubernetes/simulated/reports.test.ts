@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { SECRETS } from '../../../node/src/operations/kubernetes/index.ts';
 import { awaitClients } from '../../../node/src/operations/reconcile/old-clients.ts';
+import { parseReport } from '../../../node/src/operations/rotation/gates.ts';
 import { ISSUER_SETTINGS } from '../../../node/src/operations/rotation/testing/issuers.ts';
 import { testKit } from '../../../node/src/operations/cluster-config/testing/kit.ts';
 import { GRACE_MS } from '../../../node/src/operations/rotation/testing/planner.ts';
@@ -77,7 +78,8 @@ test('a rotation in the background still waits for its clients, and then ends', 
 
 test('a client that is between two connections is waited for', () => {
   const reasonAt = (oldCaIdleMs: number, askedMs: number) => {
-    const reports = new Map([['a', { clients: { oldCaIdleMs } } as never]]);
+    const clients = { oldCas: [], oldCaIdleMs, outdated: [] };
+    const reports = new Map([['a', { ...parseReport('{}'), clients }]]);
     return awaitClients({ idleMs: 0, until: new Date() }, reports, 1, askedMs)?.reason;
   };
   expect([reasonAt(40, 0), reasonAt(40, 10_000), reasonAt(60_000, 0)]).toEqual([

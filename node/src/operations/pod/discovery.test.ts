@@ -1,6 +1,6 @@
 // Besides deciding, a pod checks who owns its volume, and gives other members time to cancel a
 // request.
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { SILENT_LOGGER } from '../../foundation/base/index.ts';
 import { FakeClock } from '../../foundation/base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../foundation/base/testing/memory-disk.ts';
@@ -8,7 +8,11 @@ import { KubernetesApi, RecordStore, withRequest } from '../kubernetes/index.ts'
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { realWorld } from '../../foundation/platform/index.ts';
 import { ProgressStore } from './progress-store.ts';
-import { Discovery, type DiscoveryDeps } from './discovery.ts';
+import { Discovery } from './discovery.ts';
+import { buildConfig } from '../../store/server-flags/index.ts';
+import { Volume } from './disk.ts';
+import { PeerClient } from './peer-client.ts';
+import { StatusReporter } from './status-reporter.ts';
 import { podsOf } from './pods.ts';
 import { CLUSTER, record } from './testing/situations.ts';
 
@@ -40,30 +44,44 @@ beforeEach(async () => {
   begun = false;
   owner = 'b-0';
   stopped = new AbortController();
-  const disk = { kind: 'data', memberId: 1n, clusterId: CLUSTER, generation: 1, hasLeft: false };
-  const silent = { kind: 'unreachable', reason: 'EHOSTUNREACH' };
+  const disk = {
+    kind: 'data',
+    memberId: 1n,
+    clusterId: CLUSTER,
+    generation: 1,
+    hasLeft: false,
+  } as const;
+  const config = buildConfig(new Map([['data-dir', '/data']]));
+  const world = { ...realWorld(), clock, disk: files };
+  const volume = new Volume(config, world, SILENT_LOGGER);
+  vi.spyOn(volume, 'inspect').mockResolvedValue(disk);
+  vi.spyOn(volume, 'members').mockImplementation(async () => [
+    { id: 1n, name: owner, peerUrls: [], clientUrls: [], isLearner: false },
+  ]);
+  vi.spyOn(volume, 'markLeft').mockImplementation(async () => {
+    begun = true;
+    throw new Error('far enough');
+  });
+  const state = { kind: 'unreachable', reason: 'EHOSTUNREACH' } as const;
+  const client = new PeerClient(pods, undefined, () => 'http');
+  vi.spyOn(client, 'survey').mockResolvedValue(['b-1', 'b-2'].map((name) => ({ name, state })));
+  vi.spyOn(client, 'stateOf').mockResolvedValue(state);
+  const reporter = new StatusReporter(api, pods, clock, SILENT_LOGGER);
+  for (const method of ['waiting', 'blocked'] as const)
+    vi.spyOn(reporter, method).mockReturnValue();
   discovery = new Discovery({
     api,
     pods,
     records,
     progress: new ProgressStore(api, pods),
     logger: SILENT_LOGGER,
-    certificates: {},
-    config: { dataDir: '/data', walDir: '' },
-    world: { ...realWorld(), clock, disk: files },
-    volume: {
-      hasCopy: async () => false,
-      inspect: async () => disk,
-      members: async () => [{ id: 1n, name: owner, peerUrls: [] }],
-      owner: async () => undefined,
-      markLeft: async () => {
-        begun = true;
-        throw new Error('far enough');
-      },
-    },
-    client: { survey: async () => ['b-1', 'b-2'].map((name) => ({ name, state: silent })) },
-    reporter: { setSubject: () => {}, waiting: () => {}, blocked: () => {} },
-  } as unknown as DiscoveryDeps); // nothing else is asked for
+    certificates: { live: undefined, client: undefined, peer: undefined, close() {} },
+    config,
+    world,
+    volume,
+    client,
+    reporter,
+  });
 });
 afterEach(async () => {
   stopped.abort();

@@ -2,11 +2,16 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { SILENT_LOGGER } from '../../foundation/base/index.ts';
 import { FakeClock } from '../../foundation/base/testing/fake-clock.ts';
-import { KubernetesApi, KubernetesError, RecordStore } from '../kubernetes/index.ts';
+import {
+  KubernetesApi,
+  KubernetesError,
+  RecordStore,
+  type KubernetesObject,
+} from '../kubernetes/index.ts';
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { realWorld } from '../../foundation/platform/index.ts';
 import { ProgressStore } from './progress-store.ts';
-import { gather, type GatherDeps } from './gather.ts';
+import { gather } from './gather.ts';
 import { podsOf } from './pods.ts';
 import type { PeerReport } from './situation.ts';
 import { MEMBERS, SILENT, data, record } from './testing/situations.ts';
@@ -46,8 +51,8 @@ function look(disk = data(), peers: PeerReport[] = []): ReturnType<typeof gather
     client: { survey, stateOf: async () => SILENT },
     logger: SILENT_LOGGER,
     world: { ...realWorld(), clock },
-    volume: { members: async () => MEMBERS },
-  } as unknown as GatherDeps; // nothing else is asked for
+    volume: { members: async () => MEMBERS, isBlank: async () => true },
+  };
   return gather(deps, disk, sinceMs);
 }
 
@@ -110,7 +115,7 @@ test.each([
   const objects: Record<string, unknown> = { 'b-1': pod, 'data-b-1': claim };
   const find = api.find.bind(api);
   vi.spyOn(api, 'find').mockImplementation(async (of, name) =>
-    name.name in objects ? (objects[name.name] as never) : find(of, name),
+    name.name in objects ? (objects[name.name] as KubernetesObject | undefined) : find(of, name),
   );
   const peer = { name: 'b-1', state: SILENT };
   const { situation } = await look({ kind: 'empty' }, [peer]);

@@ -31,6 +31,11 @@ export interface GatherDeps {
   readonly client: PeerClient;
 }
 
+interface ObserverDeps extends Omit<GatherDeps, 'volume' | 'client'> {
+  readonly volume: Pick<Volume, 'isBlank' | 'members'>;
+  readonly client: Pick<PeerClient, 'survey' | 'stateOf'>;
+}
+
 export interface Gathered {
   readonly situation: Situation;
   /** Undefined while the API server is unreachable. */
@@ -43,7 +48,7 @@ export interface Gathered {
  * Error if the cluster state ConfigMap is invalid
  */
 export async function gather(
-  { world, logger, api, pods, volume, records, progress, client }: GatherDeps,
+  { world, logger, api, pods, volume, records, progress, client }: ObserverDeps,
   disk: DiskState,
   sinceMs: number,
 ): Promise<Gathered> {

@@ -7,7 +7,7 @@ import {
   endpointFor,
   type EndpointRequest,
 } from '../../store/peer/index.ts';
-import type { Member } from '../../store/server/index.ts';
+import { FakeMember } from '../../store/api/testing/fake-member.ts';
 import { memberEndpoints } from './member-routes.ts';
 
 const PATH = '/binnacle/members/remove';
@@ -16,7 +16,9 @@ async function remove(method: string, body: string, more?: Partial<EndpointReque
   const removeMember = async (id: bigint): Promise<void> => {
     if (id !== 0xan) throw new EtcdError('MemberNotFound');
   };
-  const member = { removeMember } as unknown as Member; // the route uses no more of it
+  const { api, leader } = await FakeMember.start();
+  const addMember = () => expect.unreachable('the route adds no member');
+  const member = { ...api, leader, addMember, removeMember };
   const endpoints = memberEndpoints(member, 0);
   const request = { ...bufferedRequest(method, PATH, {}, utf8FromText(body)), ...more };
   const response = await dispatch(endpointFor(endpoints, PATH)!, request);

@@ -25,7 +25,15 @@ import { idFrom, encodeMembership, objectFrom, textsFrom } from './membership-js
 /** A healthy quorum responds within a few heartbeats. */
 const CONFIRM_LIMIT_MS = 2_000;
 
-export function memberEndpoints(member: Member, generation: number): Endpoint[] {
+interface ReadingMember extends Pick<Member, 'leader' | 'linearizableRead'> {
+  readonly world: Pick<Member['world'], 'clock'>;
+}
+
+interface RoutedMember extends ReadingMember, Pick<Member, 'raft' | 'addMember' | 'removeMember'> {
+  readonly membership: Pick<Member['membership'], 'clusterId' | 'list' | 'isRemoved'>;
+}
+
+export function memberEndpoints(member: RoutedMember, generation: number): Endpoint[] {
   const membership = async (about: MemberId | undefined): Promise<unknown> =>
     JSON.parse(
       encodeMembership({
@@ -58,7 +66,7 @@ export function memberEndpoints(member: Member, generation: number): Endpoint[] 
 }
 
 /** Whether this member has applied everything that the cluster has committed. */
-export async function isConfirmed(member: Member): Promise<boolean> {
+export async function isConfirmed(member: ReadingMember): Promise<boolean> {
   if (member.leader === NO_MEMBER) return false;
   const confirmed = member.linearizableRead().then(
     () => true,

@@ -58,7 +58,7 @@ beforeEach(async () => {
       isLeader: true,
       confirmLeadership: async () => true,
       activeSinceMs: () => 0,
-      raft: () => ({ commitIndex: 9, appliedIndex: 9 }) as never, // nothing else is asked for
+      raft: () => ({ leader: 1n, term: 1, commitIndex: 9, appliedIndex: 9 }),
       removeMember: async (id) => {
         removed.push(id);
         membership.remove(id);

@@ -2,20 +2,29 @@ import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
 import { SILENT_LOGGER } from '../../foundation/base/index.ts';
 import { realWorld } from '../../foundation/platform/index.ts';
+import { STATEFUL_SETS } from '../kubernetes/index.ts';
+import { MemoryApi } from '../kubernetes/testing/memory-api.ts';
 import { registerReplicaMetrics } from './metrics.ts';
-import { StatefulSetFollower, type FollowerDeps } from './stateful-set-follower.ts';
+import { podsOf } from './pods.ts';
+import { StatefulSetFollower } from './stateful-set-follower.ts';
 
 test('the numbers of wanted and ready members are exported once they are known', async () => {
-  const set = { metadata: {}, spec: { replicas: 3 }, status: { readyReplicas: 2 } };
+  const api = new MemoryApi();
+  api.put(STATEFUL_SETS, {
+    metadata: { namespace: 'shop', name: 'db' },
+    spec: { replicas: 3 },
+    status: { readyReplicas: 2 },
+  });
+  const kubernetes = { statefulSet: 'db', service: 'db-headless', clusterDomain: 'cluster.local' };
   const read = Promise.withResolvers<void>();
   const follower = new StatefulSetFollower({
     world: realWorld(),
     logger: SILENT_LOGGER,
-    api: { find: () => Promise.resolve(set) },
-    pods: { namespace: 'shop', statefulSet: 'db' },
+    api,
+    pods: podsOf(kubernetes, { POD_NAME: 'db-0', POD_NAMESPACE: 'shop' }),
     member: () => undefined,
     onRead: read.resolve,
-  } as unknown as FollowerDeps); // only these fields are used
+  });
   const registry = new Registry();
   registerReplicaMetrics(registry, 'db', follower);
   const samples = async () => (await registry.metrics()).match(/^binnacle_.*/gm);

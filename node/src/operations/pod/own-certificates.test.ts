@@ -31,11 +31,11 @@ async function verdictOn(given: Case): Promise<string> {
     ]);
     return { cert: certificate, key, ca };
   };
-  const own = {
+  const own: OwnCertificates = {
     server: await issue(given.server),
     peer: await issue(given.peer),
     peerTls: { allowedCommonName: ['b-peer'] },
-  } as unknown as OwnCertificates; // no connection is opened
+  };
   const pods = podsOf(KUBERNETES, { POD_NAME: `b-${ordinal}`, POD_NAMESPACE: 'shop' });
   const verdict = await checkOwnCertificates(
     own,

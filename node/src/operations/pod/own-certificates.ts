@@ -14,7 +14,7 @@ import type { Decision, Situation } from './situation.ts';
 export interface OwnCertificates {
   readonly server: Credentials;
   readonly peer: Credentials;
-  readonly peerTls: PeerTls;
+  readonly peerTls: Pick<PeerTls, 'allowedHostname' | 'allowedCommonName'>;
 }
 
 export interface CertificateVerdict {

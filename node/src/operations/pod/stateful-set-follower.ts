@@ -12,7 +12,7 @@ const FOLLOWER_INTERVAL_MS = 10_000;
 export interface FollowerDeps {
   readonly world: World;
   readonly logger: Logger;
-  readonly api: KubernetesApi;
+  readonly api: Pick<KubernetesApi, 'find' | 'list'>;
   readonly pods: Pods;
   /** Undefined while this pod waits to start. */
   readonly member: () => Pick<Member, 'isLeader' | 'preferredLeader'> | undefined;

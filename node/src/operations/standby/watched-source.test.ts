@@ -9,11 +9,21 @@ test('a destination is not silent while a large segment arrives slowly', async (
   let nowMs = 0;
   const clock = Object.assign(Object.create(realClock), { monotonicMs: () => nowMs });
   const body = new Readable({ read() {} });
-  // The download needs nothing else.
-  const service = {
+  const unused = () => expect.unreachable('only a download is expected');
+  const service: CloudService = {
+    label: 'test',
+    where: 'test',
     prefix: '',
-    connect: async () => ({ download: async () => ({ body, isRange: false }) }),
-  } as unknown as CloudService;
+    connect: async () => ({
+      download: async () => ({ body, isRange: false }),
+      list: unused,
+      put: unused,
+      startUpload: unused,
+      sendPart: unused,
+      remove: unused,
+    }),
+    failureOf: unused,
+  };
   const watched = new WatchedSource(new CloudDestination(service), clock);
   const content = watched.destination.get('segment');
   for (const piece of ['a', 'b']) {

@@ -26,6 +26,8 @@ import { maintenanceService } from './maintenance.ts';
 import type { MemberApi } from './member-api.ts';
 import type { Registration } from './registration.ts';
 import { FakeCall, callBidi, callServerStream, callUnary, settle } from './testing/fake-call.ts';
+import { Alarms } from '../apply/index.ts';
+import { MemoryBackend } from '../storage/mvcc/testing/memory-backend.ts';
 import { FakeMember } from './testing/fake-member.ts';
 
 const text = utf8FromText;
@@ -41,7 +43,14 @@ const callOf = (token: string | undefined): FakeCall =>
 beforeEach(async () => {
   fake = await FakeMember.start();
   const defragment = async (): Promise<void> => {};
-  api = { ...fake.api, defragment, stored: () => ({ alarms: { list: () => [] } }) as never };
+  const stored = {
+    alarms: new Alarms(new MemoryBackend()),
+    quota: fake.api.quota,
+    sizeBytes: 0,
+    sizeInUseBytes: 0,
+    storageVersion: '',
+  };
+  api = { ...fake.api, defragment, stored: () => stored };
   const { auth } = fake;
   for (const name of ['root', 'alice'])
     auth.apply({ authUserAdd: { name, password: '', hashedPassword: '', options: undefined } });

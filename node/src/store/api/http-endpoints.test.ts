@@ -4,7 +4,6 @@ import { EtcdError, SILENT_LOGGER } from '../../foundation/base/index.ts';
 import { AlarmType } from '../../foundation/wire/gen/rpc.ts';
 import { FakeClock } from '../../foundation/base/testing/fake-clock.ts';
 import { httpEndpoints } from './http-endpoints.ts';
-import type { MemberApi } from './member-api.ts';
 
 interface Situation {
   readonly auditLog?: () => string | undefined;
@@ -38,13 +37,7 @@ function ask(situation: Situation = {}) {
     world: { clock: new FakeClock() },
     store: { range: () => ({}) },
   };
-  const endpoints = httpEndpoints(
-    member as unknown as MemberApi,
-    '3.7.3',
-    SILENT_LOGGER,
-    undefined,
-    situation.auditLog,
-  ); // only these fields are used
+  const endpoints = httpEndpoints(member, '3.7.3', SILENT_LOGGER, undefined, situation.auditLog);
   return async (target: string, method = 'GET') => {
     const url = new URL(target, 'http://x');
     const query = new Map<string, string[]>();

@@ -1,7 +1,7 @@
 // The plain HTTP endpoints of the client port: /health, /livez, /readyz and /version.
 import { waitAtMost, EMPTY_BYTES, type Logger, messageOf } from '../../foundation/base/index.ts';
 import { AlarmType } from '../../foundation/wire/gen/rpc.ts';
-import type { MemberApi } from './member-api.ts';
+import type { MemberApi, RaftPosition, StoredState } from './member-api.ts';
 
 const RECHECK_MS = 500;
 
@@ -25,13 +25,24 @@ export interface HealthObserver {
   check(group: string, name: string, isPassed: boolean): void;
 }
 
+interface ProbedMember extends Pick<MemberApi, 'progress' | 'linearizableRead'> {
+  readonly membership: Pick<MemberApi['membership'], 'isLocalLearner' | 'clusterVersion'>;
+  readonly store: { range(...query: Parameters<MemberApi['store']['range']>): unknown };
+  readonly world: Pick<MemberApi['world'], 'clock'>;
+  raft(): Pick<RaftPosition, 'leader'>;
+  stored(): {
+    readonly alarms: Pick<StoredState['alarms'], 'list' | 'has'>;
+    readonly storageVersion: string;
+  };
+}
+
 type Check = () => Promise<void>;
 
 /** Returns the reason if the audit log is causing requests to fail, and undefined otherwise. */
 type AuditLogCheck = () => string | undefined;
 
 export function httpEndpoints(
-  member: MemberApi,
+  member: ProbedMember,
   etcdVersion: string,
   logger: Logger,
   observer?: HealthObserver,
@@ -60,7 +71,7 @@ export function httpEndpoints(
 }
 
 async function health(
-  member: MemberApi,
+  member: ProbedMember,
   query: ReadonlyMap<string, readonly string[]>,
   logger: Logger,
   auditLog: AuditLogCheck | undefined,
@@ -79,7 +90,7 @@ async function health(
 
 /** Returns an empty string if the member is healthy. */
 async function unhealthyReason(
-  member: MemberApi,
+  member: ProbedMember,
   excluded: readonly string[],
   serializable: boolean,
 ): Promise<string> {
@@ -100,14 +111,14 @@ export function alarmName(alarm: number): string {
   return Object.entries(AlarmType).find(([, value]) => value === alarm)?.[0] ?? 'UNKNOWN';
 }
 
-async function read(member: MemberApi, serializable: boolean): Promise<void> {
+async function read(member: ProbedMember, serializable: boolean): Promise<void> {
   // Liveness checks are serializable, and a restart would help neither a disk nor a quorum.
   if (!serializable) await confirmProgress(member);
   member.store.range(EMPTY_BYTES, undefined, { limit: 1 });
 }
 
 /** A read needs no disk, so it can succeed while nothing commits. On a stuck member, it waits. */
-async function confirmProgress(member: MemberApi): Promise<void> {
+async function confirmProgress(member: ProbedMember): Promise<void> {
   const { progress, world } = member;
   let read: Promise<boolean> | undefined;
   for (;;) {
@@ -118,7 +129,7 @@ async function confirmProgress(member: MemberApi): Promise<void> {
 }
 
 function healthChecks(
-  member: MemberApi,
+  member: ProbedMember,
   auditLog: AuditLogCheck | undefined,
 ): ReadonlyMap<string, ReadonlyMap<string, Check>> {
   const serializableRead: Check = () => read(member, true);
@@ -142,11 +153,11 @@ async function noFailure(check: AuditLogCheck): Promise<void> {
   if (failure !== undefined) throw new Error(failure);
 }
 
-async function noCorruption(member: MemberApi): Promise<void> {
+async function noCorruption(member: ProbedMember): Promise<void> {
   if (member.stored().alarms.has(AlarmType.CORRUPT)) throw new Error('alarm activated: CORRUPT');
 }
 
-async function notLearner(member: MemberApi): Promise<void> {
+async function notLearner(member: ProbedMember): Promise<void> {
   if (member.membership.isLocalLearner) throw new Error('not supported for learner');
 }
 
@@ -184,7 +195,7 @@ async function runChecks(
   return text(200, query.has('verbose') ? `${report}ok\n` : 'ok\n');
 }
 
-function version(member: MemberApi, etcdVersion: string): HttpResult {
+function version(member: ProbedMember, etcdVersion: string): HttpResult {
   const body = JSON.stringify({
     etcdserver: etcdVersion,
     etcdcluster: member.membership.clusterVersion ?? 'not_decided',

@@ -1,9 +1,21 @@
+import { Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
-import type { HandlerResult } from '../../foundation/base/index.ts';
+import type { HandlerResult, ResponseStream } from '../../foundation/base/index.ts';
 import { KVService, WatchService } from '../../foundation/wire/gen/rpc.ts';
+import type { Method } from '../../foundation/wire/index.ts';
 import { interceptMethod, type Interceptor, type CallObserver } from './interceptor.ts';
 import { bidi, unary } from './registration.ts';
 import { FakeCall } from './testing/fake-call.ts';
+
+/** Interceptors do not look into messages, so these methods carry any value. */
+const PUT: Method<unknown, unknown> & { kind: 'unary' } = KVService.put;
+const WATCH: Method<unknown, unknown> & { kind: 'bidiStream' } = WatchService.watch;
+
+const responsesTo = (seen: unknown[]): ResponseStream<unknown> => ({
+  send: (message) => seen.push(['client', message]) > 0,
+  drained: async () => {},
+  end: () => void seen.push('end'),
+});
 
 type Handler = () => HandlerResult<unknown>;
 
@@ -14,7 +26,7 @@ async function heard(handler: Handler, admit: (one: CallObserver) => ReturnType<
     completed: (response) => void notes.push(['answered', response]),
     failed: (error) => void notes.push(['failed', String(error)]),
   };
-  const method = interceptMethod({ ...unary(KVService.put, handler as never) }, (_, request) => {
+  const method = interceptMethod(unary(PUT, handler), (_, request) => {
     notes.push(['begins', request]);
     return admit(observer);
   });
@@ -57,7 +69,7 @@ test('a rejected call never reaches its handler', async () => {
 
 test('streamed requests are observed before the handler, and the observer can fail the call', async () => {
   const seen: unknown[] = [];
-  const stream = bidi(WatchService.watch, async (requests) => {
+  const stream = bidi(WATCH, async (requests) => {
     for await (const request of requests) seen.push(['handler', request]);
   });
   const method = interceptMethod(stream, () => ({
@@ -73,7 +85,7 @@ test('streamed requests are observed before the handler, and the observer can fa
       yield* all;
     }
     if (method.kind === 'bidiStream')
-      await method.handler(requests(), new FakeCall(), {} as never).catch(() => {});
+      await method.handler(requests(), new FakeCall(), responsesTo([])).catch(() => {});
     return seen.splice(0);
   }
   expect(await run(1)).toEqual([['observer', 1], ['handler', 1], 'answered']);
@@ -95,7 +107,7 @@ describe('an observer that returns a promise', () => {
   async function toldBehind(handler: Handler, end: (done: PromiseWithResolvers<void>) => void) {
     const done = Promise.withResolvers<void>();
     const observer = { completed: () => done.promise, failed: () => done.promise };
-    const method = interceptMethod({ ...unary(KVService.put, handler as never) }, () => observer);
+    const method = interceptMethod(unary(PUT, handler), () => observer);
     let told: unknown;
     const run = async () => method.kind === 'unary' && method.handler('request', new FakeCall());
     const ended = run()
@@ -121,8 +133,8 @@ describe('an observer that returns a promise', () => {
 
 test('streamed responses are observed as they are sent', async () => {
   const seen: unknown[] = [];
-  const stream = bidi(WatchService.watch, async (_requests, _call, responses) => {
-    responses.send('first' as never);
+  const stream = bidi(WATCH, async (_requests, _call, responses) => {
+    responses.send('first');
     responses.end();
   });
   const method = interceptMethod(stream, () => ({
@@ -130,11 +142,7 @@ test('streamed responses are observed as they are sent', async () => {
     completed: () => void seen.push('answered'),
     failed: () => {},
   }));
-  const responses = {
-    send: (message: unknown) => seen.push(['client', message]) > 0,
-    end: () => seen.push('end'),
-  };
   if (method.kind === 'bidiStream')
-    await method.handler([] as never, new FakeCall(), responses as never);
+    await method.handler(Readable.from([]), new FakeCall(), responsesTo(seen));
   expect(seen).toEqual([['observer', 'first'], ['client', 'first'], 'end', 'answered']);
 });

@@ -3,10 +3,32 @@ import { EtcdError, SILENT_LOGGER, type MemberId } from '../../foundation/base/i
 import { FakeClock } from '../../foundation/base/testing/fake-clock.ts';
 import type { InternalRaftRequest } from '../../foundation/wire/gen/raft-internal.ts';
 import { CorruptionCheck } from './corruption-check.ts';
-import type { CheckedMember, PeerQueries } from './deps.ts';
+import type { HashedMember, HashQueries } from './deps.ts';
 
 const MINUTE_MS = 60_000;
 const LEADER = 1n;
+
+function leaderOf(size: number, store: Partial<HashedMember['store']>): HashedMember {
+  const members = Array.from({ length: size }, (_, i) => {
+    return { id: LEADER + BigInt(i), name: '', peerUrls: [], clientUrls: [], isLearner: false };
+  });
+  const hashKv = () => Promise.reject(new Error('the keys must not be hashed'));
+  return {
+    world: { clock: new FakeClock() },
+    config: {
+      corruptCheckTimeMs: 0,
+      compactHashCheckTimeMs: MINUTE_MS,
+      featureGates: { compactHashCheck: true },
+    },
+    logger: SILENT_LOGGER,
+    localId: LEADER,
+    isLeader: true,
+    membership: { clusterId: 7n, list: () => members },
+    store: { revision: 100, compactRevision: 50, hashes: () => [], hashKv, ...store },
+    linearizableRead: async () => {},
+    propose: () => Promise.reject(new Error('no alarm must be raised')),
+  };
+}
 
 /**
  * Returns the members that the leader raises CORRUPT for, given their hashes of one compaction.
@@ -17,17 +39,8 @@ async function accused(hashes: readonly (number | undefined)[]): Promise<MemberI
   const taken = hashes.map((hash) => ({ hash: hash ?? 0, compactRevision: 50, revision: 100 }));
   const clock = new FakeClock();
   const member = {
+    ...leaderOf(hashes.length, { hashes: () => taken.slice(0, 1) }),
     world: { clock },
-    config: {
-      corruptCheckTimeMs: 0,
-      compactHashCheckTimeMs: MINUTE_MS,
-      featureGates: { compactHashCheck: true },
-    },
-    logger: SILENT_LOGGER,
-    localId: LEADER,
-    isLeader: true,
-    membership: { clusterId: 7n, list: () => hashes.map((_, i) => ({ id: LEADER + BigInt(i) })) },
-    store: { hashes: () => [taken[0]] },
     propose: async ({ alarm }: Partial<InternalRaftRequest>) => {
       raised.push(alarm?.memberId ?? -1n);
       return {};
@@ -37,14 +50,10 @@ async function accused(hashes: readonly (number | undefined)[]): Promise<MemberI
     hashKv: async ({ id }: { id: MemberId }) => {
       const position = Number(id - LEADER);
       if (hashes[position] === undefined) throw new EtcdError('Unhealthy');
-      return taken[position];
+      return taken[position]!;
     },
   };
-  // Only these fields are used.
-  const check = new CorruptionCheck(
-    member as unknown as CheckedMember,
-    calls as unknown as PeerQueries,
-  );
+  const check = new CorruptionCheck(member, calls);
   check.start();
   await clock.run(MINUTE_MS);
   check.stop();
@@ -66,24 +75,21 @@ test.each<[string, (number | undefined)[], MemberId[]]>([
 
 /** Runs the initial check on a member whose last key was deleted at revision 9. */
 function startWithoutKeys(peerHashes: Record<number, number>): Promise<void> {
-  const own = (revision: number) => ({ hash: revision, compactRevision: 5, revision });
-  const member = {
-    logger: SILENT_LOGGER,
-    localId: LEADER,
-    membership: { clusterId: 7n, list: () => [{ id: LEADER }, { id: 2n }] },
-    store: {
-      compactRevision: 5,
-      hashKv: async (revision: number) =>
-        revision === 0 ? { ...own(9), isAmbiguous: true } : own(revision),
-    },
-  };
-  const calls: Pick<PeerQueries, 'hashKv'> = {
+  const own = (revision: number) => ({
+    hash: revision,
+    compactRevision: 5,
+    revision,
+    currentRevision: 9,
+  });
+  const member = leaderOf(2, {
+    compactRevision: 5,
+    hashKv: async (revision: number) =>
+      revision === 0 ? { ...own(9), isAmbiguous: true } : own(revision),
+  });
+  const calls: HashQueries = {
     hashKv: async (_peer, _cluster, revision) => ({ ...own(9), hash: peerHashes[revision]! }),
   };
-  return new CorruptionCheck(
-    member as unknown as CheckedMember,
-    calls as PeerQueries,
-  ).beforeServing();
+  return new CorruptionCheck(member, calls).beforeServing();
 }
 
 test('without any key, the previous revision decides whether a peer differs', async () => {

@@ -4,20 +4,20 @@
 // report as corrupt.
 import { formatId, messageOf, type MemberId, type Timer } from '../../foundation/base/index.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../foundation/wire/gen/rpc.ts';
-import type { CheckedMember, PeerQueries } from './deps.ts';
+import type { HashedMember, HashQueries } from './deps.ts';
 import { HashPoll } from './hash-poll.ts';
 
 /** Yields the corrupt members, each with the evidence. */
 type Audit = () => AsyncIterable<readonly [MemberId, string]>;
 
 export class CorruptionCheck {
-  private readonly member: CheckedMember;
-  private readonly calls: PeerQueries;
+  private readonly member: HashedMember;
+  private readonly calls: HashQueries;
   private readonly scheduled = new Map<Audit, Timer>();
   /** The newest compaction on whose hash all members agreed. */
   private agreedRevision = 0;
 
-  constructor(member: CheckedMember, calls: PeerQueries) {
+  constructor(member: HashedMember, calls: HashQueries) {
     this.member = member;
     this.calls = calls;
   }

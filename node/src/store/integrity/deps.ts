@@ -18,6 +18,21 @@ export interface PeerHash {
   readonly revision: number;
 }
 
+/** What a comparison of HashKV results needs. */
+export interface HashedMember extends Pick<
+  CheckedMember,
+  'localId' | 'isLeader' | 'logger' | 'linearizableRead' | 'propose'
+> {
+  readonly config: Pick<ServerConfig, 'corruptCheckTimeMs' | 'compactHashCheckTimeMs'> & {
+    readonly featureGates: Pick<ServerConfig['featureGates'], 'compactHashCheck'>;
+  };
+  readonly world: Pick<World, 'clock'>;
+  readonly store: Pick<MvccStore, 'revision' | 'compactRevision' | 'hashKv' | 'hashes'>;
+  readonly membership: Pick<Membership, 'clusterId' | 'list'>;
+}
+
+export type HashQueries = Pick<PeerQueries, 'hashKv'>;
+
 /** Each query rejects if the peer is unreachable. */
 export interface PeerQueries {
   get(url: string, route: Route): Promise<{ readonly body: string }>;

@@ -1,7 +1,7 @@
 // Groups the members by their HashKV result for one range of revisions.
 import { NO_MEMBER, formatId, messageOf, type MemberId } from '../../foundation/base/index.ts';
 import type { KeyValueHash } from '../storage/index.ts';
-import type { CheckedMember, PeerHash, PeerQueries } from './deps.ts';
+import type { HashedMember, PeerHash, HashQueries } from './deps.ts';
 
 export class HashPoll {
   /** Every peer's response, even if it covers other records than this member's hash. */
@@ -11,15 +11,15 @@ export class HashPoll {
   private readonly own: number;
   private readonly size: number;
 
-  private constructor({ localId, membership }: CheckedMember, own: number) {
+  private constructor({ localId, membership }: HashedMember, own: number) {
     this.ballots.set(localId, (this.own = own));
     this.size = membership.list().length;
   }
 
   /** @param own this member's hash, and the revision up to which it was computed */
   static async take(
-    member: CheckedMember,
-    calls: PeerQueries,
+    member: HashedMember,
+    calls: HashQueries,
     own: KeyValueHash,
   ): Promise<HashPoll> {
     const { membership, localId, logger } = member;
@@ -47,7 +47,7 @@ export class HashPoll {
   }
 
   /** Compares the current revision or, if that is inconclusive, the previous one. */
-  static async ofLatest(member: CheckedMember, calls: PeerQueries, own: KeyValueHash) {
+  static async ofLatest(member: HashedMember, calls: HashQueries, own: KeyValueHash) {
     const poll = await HashPoll.take(member, calls, own);
     const isUndecided = own.isAmbiguous === true && !poll.isComplete;
     // The current revision deleted the last keys, so they exist in the previous one.

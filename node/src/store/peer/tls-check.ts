@@ -13,7 +13,10 @@ import {
 import type { DialTls } from './options.ts';
 
 /** Checks the certificate against the allowed common names or hosts. */
-export function isAllowed(certificate: Partial<PeerCertificate>, options: DialTls): boolean {
+export function isAllowed(
+  certificate: Partial<PeerCertificate>,
+  options: Pick<DialTls, 'allowedHostname' | 'allowedCommonName'>,
+): boolean {
   const hosts = options.allowedHostname ?? [];
   const names = parseNames(certificate.subjectaltname);
   if (hosts.length > 0) return hosts.some((host) => matchesHost(names, host));

@@ -94,7 +94,7 @@ test('a queued stream message does not retain the rest of its chunk', async () =
     await mayBegin;
     for await (const { value } of requests) memoryBytes = value.buffer.byteLength;
   };
-  fixture = await startServer([method('/t.S/Echo', 'bidiStream', late as never, PutRequest)]);
+  fixture = await startServer([method('/t.S/Echo', 'bidiStream', late, PutRequest)]);
   const client = await RawClient.open(fixture.port);
   const message = encode(PutRequest, PutRequest.create({ value: new Uint8Array(100) }));
   const other = frame(0x77, 0, 0, Buffer.alloc(16_000));

@@ -1,4 +1,3 @@
-import type { TLSSocket } from 'node:tls';
 import { expect, test } from 'vitest';
 import { commonNameOf } from './tls.ts';
 
@@ -9,7 +8,6 @@ test.each([
   [{}, undefined],
   [null, undefined],
 ])('the common name is the one that Go picks: %j is %s', (certificate, name) => {
-  // All that is asked.
-  const socket = { getPeerCertificate: () => certificate } as unknown as TLSSocket;
+  const socket = { getPeerCertificate: () => certificate };
   expect(commonNameOf(socket)).toBe(name);
 });

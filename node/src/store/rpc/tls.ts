@@ -196,7 +196,7 @@ function nameRefusal(socket: TLSSocket, { allowedHostnames = [] }: TlsOptions): 
  * The common name of the client's certificate: empty if it has none, and undefined once the socket
  * is closed. Parsing a certificate costs as much as verifying it.
  */
-export function commonNameOf(socket: TLSSocket): string | undefined {
+export function commonNameOf(socket: { getPeerCertificate(): object | null }): string | undefined {
   // The declarations omit that a closed socket gives null, and that there is no subject without a
   // certificate.
   const certificate = socket.getPeerCertificate() as Partial<PeerCertificate> | null;

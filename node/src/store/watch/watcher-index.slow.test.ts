@@ -1,16 +1,26 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { WatchStream } from './stream.ts';
+import { SILENT_LOGGER } from '../../foundation/base/index.ts';
+import { FakeClock } from '../../foundation/base/testing/fake-clock.ts';
+import { WatchHub } from './hub.ts';
+import { MemoryStore } from './testing/memory-store.ts';
+import { RecordingSink } from './testing/recording-sink.ts';
 import { END_OF_KEYS, Watcher, type WatchOptions } from './watcher.ts';
 import { WatcherIndex } from './watcher-index.ts';
 
 const text = fc.string({ unit: fc.constantFrom('a', 'b', '\xff'), maxLength: 3 });
 const range = fc.tuple(text, fc.oneof(text, fc.constantFrom(undefined, END_OF_KEYS)));
 
+const hub = new WatchHub(new MemoryStore(), {
+  clock: new FakeClock(),
+  logger: SILENT_LOGGER,
+  fitsInMemory: () => true,
+});
+const stream = hub.openStream(new RecordingSink());
+
 function watcher(id: bigint, key: string, end: string | undefined): Watcher {
   const options = { key, end: end !== undefined && end <= key ? undefined : end } as WatchOptions;
-  // The index never reads a watcher's stream.
-  return new Watcher(id, undefined as unknown as WatchStream, options);
+  return new Watcher(id, stream, options);
 }
 
 const holds = ({ options: { key, end } }: Watcher, probe: string): boolean =>

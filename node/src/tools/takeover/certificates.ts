@@ -7,7 +7,7 @@ import { USUAL_TLS_KEYS, type TlsKeys } from '../../operations/kubernetes/index.
 import { commonNameIn } from '../../foundation/platform/x509/names.ts';
 import { firstDeploymentProblem } from '../../operations/rotation/index.ts';
 import type { Takeover } from './context.ts';
-import { readSecret } from './credentials.ts';
+import { readSecret, type SecretReader } from './credentials.ts';
 import type { EtcdPod } from './etcd-pod.ts';
 import type { Conversion } from './findings.ts';
 import { clusterDomainOf, type Installation } from './installation.ts';
@@ -66,7 +66,7 @@ export interface TlsConversion extends Conversion {
 }
 
 export async function convertTls(
-  takeover: Pick<Takeover, 'kubectl' | 'clientSecret' | 'peerSecret'>,
+  takeover: Pick<Takeover, 'clientSecret' | 'peerSecret'> & { readonly kubectl: SecretReader },
   installation: Installation,
   hasLogin: boolean,
 ): Promise<TlsConversion> {
@@ -110,7 +110,7 @@ export async function convertTls(
 }
 
 async function problemOf(
-  { kubectl }: Pick<Takeover, 'kubectl'>,
+  { kubectl }: { readonly kubectl: SecretReader },
   installation: Installation,
   role: Role,
   { secret, keys }: Source,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Upgrade, lostProtections, mismatches } from './comparison.ts';
-import { merged, type Values } from './findings.ts';
+import { isMap, merged, type Values } from './findings.ts';
 import { binnacleSelector } from './selectors.ts';
 import {
   OWN_PODS,
@@ -58,11 +58,16 @@ const AFTER: Record<string, Values> = {
 
 function upgrade(changes: Record<string, Values | null> = {}) {
   const objects = Object.entries(AFTER).flatMap(([id, body]) => {
-    const [kind, suffix = ''] = id.split(' ');
-    const object = merged({ kind, metadata: { name: `my-etcd${suffix}` } }, body);
-    return changes[id] === null ? [] : merged(object, changes[id] ?? {});
+    const [kind = '', suffix = ''] = id.split(' ');
+    if (changes[id] === null) return [];
+    const { metadata, ...rest } = merged(body, changes[id] ?? {});
+    return {
+      kind,
+      ...rest,
+      metadata: { name: `my-etcd${suffix}`, ...(isMap(metadata) && metadata) },
+    };
   });
-  return new Upgrade('my-etcd', objects as never); // each has a name
+  return new Upgrade('my-etcd', objects);
 }
 
 test.each<[string | undefined, Record<string, Values | null>]>([

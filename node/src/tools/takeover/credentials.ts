@@ -26,20 +26,27 @@ export const authTokenIn = (pod: EtcdPod, directory: string): string =>
     .value('ETCD_AUTH_TOKEN')
     .replaceAll(KEY_OPTION, (_, option) => `${option}=${directory}/${option}`);
 
+export interface SecretReader {
+  get(kind: 'secret', name: string): Promise<Pick<Secret, 'data'> | undefined>;
+}
+
 /** Empty if the Secret does not exist. */
-export async function readSecret(kubectl: Kubectl, name: string): Promise<Contents> {
-  const { data = {} } = (await kubectl.get<Secret>('secret', name)) ?? {};
+export async function readSecret(kubectl: SecretReader, name: string): Promise<Contents> {
+  const { data = {} } = (await kubectl.get('secret', name)) ?? {};
   const entries = Object.entries(data).map(([key, text]) => [key, Buffer.from(text, 'base64')]);
   return Object.fromEntries(entries) as Contents; // as mapped
 }
 
 /** Empty if it does not exist. */
-export const readKey = async (kubectl: Kubectl, place: SecretKey | undefined): Promise<Buffer> =>
+export const readKey = async (
+  kubectl: SecretReader,
+  place: SecretKey | undefined,
+): Promise<Buffer> =>
   (place && (await readSecret(kubectl, place.name))[place.key]) ?? Buffer.alloc(0);
 
 /** A login that the user has provided takes precedence, because the password may have changed. */
 export async function readLogin(
-  kubectl: Kubectl,
+  kubectl: SecretReader,
   name: string,
   pod: EtcdPod,
 ): Promise<Contents | undefined> {
@@ -52,7 +59,7 @@ export async function readLogin(
 }
 
 /** By name, what Binnacle's Secrets must contain. A key that cannot be found is empty. */
-export async function readCopies(kubectl: Kubectl, name: string, pod: EtcdPod) {
+export async function readCopies(kubectl: SecretReader, name: string, pod: EtcdPod) {
   const secrets = new Map<string, Contents>();
   const login = await readLogin(kubectl, name, pod);
   if (login !== undefined) secrets.set(loginSecret(name), login);

@@ -64,11 +64,11 @@ test.each([
 test('the password and a binary token key are copied byte for byte', async () => {
   const key = Buffer.from([0xff, 0xfe, 0, 0x80]);
   const password = Buffer.from('pässword');
-  const stored: Record<string, object> = {
+  const stored: Record<string, Record<string, string>> = {
     'my-etcd': { 'etcd-root-password': password.toString('base64') },
     token: { key: key.toString('base64') },
   };
-  const kubectl = { get: async (_: string, name: string) => ({ data: stored[name] }) } as never;
+  const kubectl = { get: async (_: string, name: string) => ({ data: stored[name] ?? {} }) };
   const { template } = installation(
     withEnv({
       ETCD_ROOT_PASSWORD_FILE: '/opt/bitnami/etcd/secrets/etcd-root-password',
@@ -181,10 +181,10 @@ test.each([
   const flags = ['--keep-cluster-version', '--auth-token=jwt'];
   const given = { replicas: 3, args: flags, policy: '{"accept":"plain"}', ...change };
   const template = { spec: { containers: [{ name: 'binnacle', args: given.args }] } };
-  const set = {
+  const set: MemberSet = {
     metadata: {},
-    spec: { replicas: given.replicas, template },
-  } as unknown as MemberSet;
+    spec: { replicas: given.replicas, serviceName: '', selector: {}, template },
+  };
   const record = { members: 3, tlsMode: 'plain', values: flags.join() } as TakeoverRecord;
   const found = upgradeProblem(record, set, {
     metadata: {},

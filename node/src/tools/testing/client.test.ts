@@ -141,8 +141,8 @@ test('JSON values round-trip and can be validated', async () => {
   const kv = await client.get('job');
   expect(() => kv?.json(parse)).toThrow('not a job');
   expect(() => json(undefined)).toThrow('cannot serialize undefined');
-  const object = { n: 1 } as unknown as string; // as an untyped caller could pass
-  await expect(client.put('job', object)).rejects.toThrow(
+  // @ts-expect-error an untyped caller could pass an object
+  await expect(client.put('job', { n: 1 })).rejects.toThrow(
     'strings or bytes, not object: see json()',
   );
 });

@@ -21,8 +21,7 @@ import {
 } from '../../../../node/src/foundation/base/index.ts';
 import { Archiving } from '../../../../node/src/store/server/archive/archiving.ts';
 import { buildConfig } from '../../../../node/src/store/server-flags/index.ts';
-import type { Member } from '../../../../node/src/store/server/index.ts';
-import type { Bootstrapped } from '../../../../node/src/store/server/member/member-deps.ts';
+import { Log } from '../../../../node/src/store/raft/index.ts';
 import type { InternalRaftRequest } from '../../../../node/src/foundation/wire/gen/raft-internal.ts';
 import { OriginResponse } from '../../../../node/src/foundation/wire/gen/archive.ts';
 import { ResponseHeader } from '../../../../node/src/foundation/wire/gen/rpc.ts';
@@ -62,11 +61,9 @@ export class ModelCluster {
     ) => inner.apply(request, username);
     const config = buildConfig(new Map([['data-dir', '/data']]));
     const member = { state: inner.state, world, config, logger: SILENT_LOGGER, isLeader: true };
-    const log = { applied: 0, base: { index: 0 } };
-    // Archiving uses no other part of a member.
     this.archiving = new Archiving(
-      { ...member, proposer: { proposeAsLeader } } as unknown as Member,
-      { log } as unknown as Bootstrapped,
+      { ...member, installation: undefined, proposer: { proposeAsLeader } },
+      { log: new Log(undefined, []) },
     );
     this.archiving.start();
   }

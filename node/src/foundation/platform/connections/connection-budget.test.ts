@@ -1,5 +1,4 @@
-import { EventEmitter } from 'node:events';
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import { SILENT_LOGGER } from '../../base/logger.ts';
 import { ConnectionBudget, type PortKind } from './connection-budget.ts';
@@ -8,13 +7,14 @@ import type { Activity } from './victims.ts';
 const LIMIT = 1000;
 const ACTIVITIES = ['unused', 'idle', 'busy'] as const;
 
-class FakeSocket extends EventEmitter {
-  remoteAddress = '';
+class FakeSocket extends Socket {
+  override remoteAddress = '';
   isOpen = true;
 
-  destroy(): void {
+  override destroy(): this {
     this.isOpen = false;
     this.emit('close');
+    return this;
   }
 }
 
@@ -27,7 +27,7 @@ function setUp() {
       const socket = new FakeSocket();
       socket.remoteAddress = host.replace('*', `${i}`);
       const accepted = { port, logger: SILENT_LOGGER, activity: () => activity };
-      budget.accept(socket as unknown as Socket, accepted);
+      budget.accept(socket, accepted);
       if (budget.size > state.limit) throw new Error('the limit is exceeded');
       return socket;
     });
@@ -89,6 +89,6 @@ test('connections to peers and a lowered limit make room too', () => {
   const { budget, state, open } = setUp();
   const clients = open(LIMIT, 'host', 'busy');
   state.limit = 500;
-  for (let i = 0; i < 100; i++) budget.dialed(new FakeSocket() as unknown as Socket);
+  for (let i = 0; i < 100; i++) budget.dialed(new FakeSocket());
   expect(countOpen(clients)).toBe(400);
 });

@@ -35,12 +35,17 @@ function cluster(reports: (PodReport | 'etcd')[]) {
     });
   const deps = {
     api,
-    queryPod: (address: string) => Promise.resolve(reports[Number(address)]!),
+    query: () => expect.unreachable('the task queries only pods'),
+    queryPod: async (address: string) => {
+      const report = reports[Number(address)]!;
+      if (report === 'etcd') throw new Error('connection refused');
+      return report;
+    },
     now: () => new Date(clock.nowMs),
     print: () => {},
     emitEvent: () => Promise.resolve(),
   };
-  const task = membersTask(deps as never, { gateTimeoutMs: 600_000, clientGraceMs: 0 });
+  const task = membersTask(deps, { gateTimeoutMs: 600_000, clientGraceMs: 0 });
   const step = (members = reports.length) =>
     task.step({ kit: testKit({}, members), isNew: false, reissue: [] });
   return { step, clock };

@@ -32,9 +32,7 @@ afterEach(async () => {
 });
 
 const recordNow = (): Record<string, unknown> => {
-  const { data } = fake.peek('configmaps', 'prod', 'shop-cluster') as unknown as {
-    data: Record<string, string>;
-  }; // written by the tests
+  const data = fake.peek('configmaps', 'prod', 'shop-cluster')?.['data'] as Record<string, string>; // written by the tests
   return JSON.parse(data['record'] ?? '') as Record<string, unknown>;
 };
 

@@ -2,7 +2,6 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SILENT_LOGGER, bytesFromLatin1 } from '../../../foundation/base/index.ts';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
-import type { Client } from '../../../foundation/client/index.ts';
 import { MvccStore } from '../../../store/storage/index.ts';
 import { MemoryBackend } from '../../../store/storage/mvcc/testing/memory-backend.ts';
 import { clusterReader, pairsOf, storeReader } from './key-pairs.ts';
@@ -24,7 +23,7 @@ function clientOf(store: MvccStore) {
     pages.push(result.kvs.length);
     return { ...result, more: result.count > result.kvs.length };
   };
-  return { client: { range } as unknown as Client, pages };
+  return { client: { range }, pages };
 }
 
 const selecting = (prefixes: string[]) => ({ prefixes, namespaces: [], kubernetesPrefix: '' });

@@ -1,6 +1,6 @@
 // Reads the selected keys of two stores side by side, in order, and a few megabytes at a time.
 import { bytesFromLatin1, keyAfter, latin1FromBytes } from '../../../foundation/base/index.ts';
-import type { Client } from '../../../foundation/client/index.ts';
+import type { RangeOptions } from '../../../foundation/client/index.ts';
 import type { Replay } from '../../../store/member-data/index.ts';
 import type { KeyValue } from '../../../foundation/wire/gen/kv.ts';
 import { rangesOf, type FirstKey, type KeySelection, type SelectedRange } from './selection.ts';
@@ -63,8 +63,19 @@ export function storeReader({ store }: Pick<Replay, 'store'>): KeyReader {
   };
 }
 
+interface RangeSource {
+  range(
+    key: Uint8Array,
+    options: RangeOptions & { readonly rangeEnd: Uint8Array },
+  ): Promise<{
+    readonly kvs: readonly KeyValue[];
+    readonly revision: number;
+    readonly more: boolean;
+  }>;
+}
+
 /** Reads all ranges at the revision of its first page. */
-export function clusterReader(client: Client): KeyReader {
+export function clusterReader(client: RangeSource): KeyReader {
   let revision = 0;
   return {
     async firstKey({ from, to }) {

@@ -11,7 +11,7 @@ import { MemoryDisk } from '../../../foundation/base/testing/memory-disk.ts';
 import { realClock, realRandom } from '../../../foundation/platform/index.ts';
 import { buildConfig } from '../../../store/server-flags/index.ts';
 import type { Replay } from '../../../store/member-data/index.ts';
-import type { StateEvents } from '../../../store/server/member/state-events.ts';
+import { IGNORED_EVENTS } from '../../../store/server/testing/ignored-events.ts';
 import { StateMachine } from '../../../store/server/member/state-machine.ts';
 import { Backend } from '../../../store/storage/index.ts';
 import type { InternalRaftRequest } from '../../../foundation/wire/gen/raft-internal.ts';
@@ -59,9 +59,7 @@ export class ArchivedCluster {
     const options = { config, world, logger, membership, consistentIndex };
     const state = await StateMachine.open(backend, options);
     membership.recover(backend);
-    const events = { progressed() {}, applied() {}, quotaExceeded() {}, isAwaited: () => false };
-    // There are no membership changes or elections.
-    state.bind(events as unknown as StateEvents, observers);
+    state.bind(IGNORED_EVENTS, observers);
     return new ArchivedCluster(destination, state);
   }
 

@@ -28,10 +28,10 @@ import { realClock } from '../../../foundation/platform/index.ts';
 const TOKEN = 'a-token-in-the-header';
 
 /** Returns the record of a call to `method` that returns `response`. */
-function recorded(
-  method: Method<unknown, unknown>,
-  request: unknown,
-  response: unknown,
+function recorded<Req, Res>(
+  method: Method<Req, Res>,
+  request: Req,
+  response: Res,
   rules: AuditPolicy['rules'],
 ): string {
   const lines: string[] = [];
@@ -107,7 +107,7 @@ test('a transaction logs only the values of keys that the policy selects', () =>
   const response = rpc.TxnResponse.create({
     responses: [rpc.ResponseOp.create({ responseRange: range })],
   });
-  const text = recorded(rpc.KVService.txn as never, request, response, [
+  const text = recorded(rpc.KVService.txn, request, response, [
     { level: 'response', prefixes: ['/config/'] },
     { level: 'metadata' },
   ]);
@@ -124,7 +124,7 @@ test.each([
   const kv = { key: bytes('k'), value: bytes('before') };
   const request = rpc.PutRequest.create({ key: bytes('k'), value: bytes('now') });
   const response = rpc.PutResponse.create({ prevKv: KeyValue.create(kv) });
-  const text = recorded(rpc.KVService.put as never, request, response, [{ level }]);
+  const text = recorded(rpc.KVService.put, request, response, [{ level }]);
   expect([text.includes('"now"'), text.includes('"before"')]).toEqual([
     tellsRequest,
     tellsResponse,
@@ -139,7 +139,7 @@ test.each([
 ])('the value of a range comparison, where the range %s', (_, key, end, isShown) => {
   const compare = { key: bytes(key), rangeEnd: bytes(end), value: bytes('guess') };
   const request = rpc.TxnRequest.create({ compare: [rpc.Compare.create(compare)] });
-  const text = recorded(rpc.KVService.txn as never, request, rpc.TxnResponse.create(), [
+  const text = recorded(rpc.KVService.txn, request, rpc.TxnResponse.create(), [
     { level: 'metadata', prefixes: ['/secrets/'] },
     { level: 'request' },
   ]);
@@ -148,7 +148,7 @@ test.each([
 
 test('the value of a campaign is hidden if its key may have a protected prefix', () => {
   const request = CampaignRequest.create({ name: bytes('/vote'), value: bytes('guess') });
-  const text = recorded(ElectionService.campaign as never, request, CampaignResponse.create(), [
+  const text = recorded(ElectionService.campaign, request, CampaignResponse.create(), [
     { level: 'metadata', prefixes: ['/vote/6'] },
     { level: 'request' },
   ]);
@@ -158,7 +158,7 @@ test('the value of a campaign is hidden if its key may have a protected prefix',
 
 test('a rule for deletions under a prefix records an Unlock of such a key', () => {
   const request = UnlockRequest.create({ key: bytes('/config/a') });
-  const text = recorded(LockService.unlock as never, request, UnlockResponse.create(), [
+  const text = recorded(LockService.unlock, request, UnlockResponse.create(), [
     { level: 'metadata', verbs: ['delete'], prefixes: ['/config/'] },
   ]);
   expect(text).toContain('"keys":[{"op":"delete","key":"/config/a"}]');

@@ -72,7 +72,7 @@ beforeEach(async () => {
   calls = [];
   fixture = await startServer(
     [
-      method('/etcdserverpb.KV/Range', 'unary', range as never, RangeRequest, RangeResponse),
+      method('/etcdserverpb.KV/Range', 'unary', range, RangeRequest, RangeResponse),
       method(
         '/etcdserverpb.KV/Put',
         'unary',
@@ -80,17 +80,11 @@ beforeEach(async () => {
         PutRequest,
         PutResponse,
       ),
-      method(
-        '/etcdserverpb.Watch/Watch',
-        'bidiStream',
-        watch as never,
-        WatchRequest,
-        WatchResponse,
-      ),
+      method('/etcdserverpb.Watch/Watch', 'bidiStream', watch, WatchRequest, WatchResponse),
       method(
         '/etcdserverpb.Maintenance/Snapshot',
         'serverStream',
-        snapshot as never,
+        snapshot,
         SnapshotRequest,
         SnapshotResponse,
       ),

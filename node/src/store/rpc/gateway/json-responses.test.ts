@@ -98,7 +98,7 @@ async function serveEvents() {
       method(
         '/etcdserverpb.Watch/Watch',
         'bidiStream',
-        watch as never,
+        watch,
         WatchRequest,
         orEncoded(WatchResponse),
       ),

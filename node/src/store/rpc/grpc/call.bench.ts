@@ -13,7 +13,7 @@ import { FairScheduler } from '../h2/fair-scheduler.ts';
 import { FlushQueue } from '../h2/sender.ts';
 import { method, testClock } from '../testing/fixture.ts';
 import { frame, messageFrame } from '../testing/raw-client.ts';
-import { nullSocket, type NullSocket } from '../testing/null-socket.ts';
+import { NullSocket } from '../testing/null-socket.ts';
 import { Dispatcher } from './dispatch.ts';
 
 const CALLS = 32;
@@ -66,9 +66,9 @@ function connect(handler: UnaryHandler<unknown, unknown>): Connected {
     onRequest: (stream) => dispatcher.dispatch(stream),
     onClose: () => {},
   };
-  const sink = nullSocket();
+  const sink = new NullSocket();
   const peer = { remoteAddress: '127.0.0.1:1', certificateCommonName: undefined, isSecure: false };
-  const connection = new Connection(sink.socket, peer, options);
+  const connection = new Connection(sink, peer, options);
   connection.received(settingsFrame([]));
   return { connection, sink };
 }
@@ -111,14 +111,14 @@ function calls(handler: UnaryHandler<unknown, unknown>): Operation {
   const chunk = Buffer.concat(Array.from({ length: CALLS }, () => one));
   let acknowledged = 0;
   return async () => {
-    const sent = sink.writtenBytes();
+    const sent = sink.writtenBytes;
     connection.received(windowUpdateFrame(0, Math.max(1, sent - acknowledged)));
     acknowledged = sent;
     connection.received(numbered(chunk, block.length, CALLS));
     // One iteration for the handlers, and one for the flush.
     await nextTurn();
     await nextTurn();
-    if (sink.writtenBytes() === sent) throw new Error('no response was written');
+    if (sink.writtenBytes === sent) throw new Error('no response was written');
   };
 }
 

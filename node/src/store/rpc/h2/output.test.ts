@@ -1,5 +1,4 @@
 import { Duplex } from 'node:stream';
-import type { Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
 import { Output, SLAB_BYTES, SMALL_SLAB_BYTES, outputMemory } from './output.ts';
@@ -50,9 +49,8 @@ function countingPool() {
 
 function setUp() {
   const socket = new SlowSocket({ writableHighWaterMark: 1 << 30 });
-  // Output uses only Duplex members.
   const pool = countingPool();
-  const output = new Output(socket as unknown as Socket, pool.memory);
+  const output = new Output(socket, pool.memory);
   const place = (value: number, bytes: number): void => {
     output.reserve(bytes).fill(value, output.at, output.at + bytes);
     output.placed(bytes);

@@ -1,6 +1,6 @@
 // A connection's output buffer for one event-loop iteration: large parts are referenced, and small
 // ones are packed into slabs.
-import type { Socket } from 'node:net';
+import type { Writable } from 'node:stream';
 import { empty, pushAll } from '../../../foundation/base/lists.ts';
 import { MemoryPool } from '../../../foundation/base/memory-pool.ts';
 import { EMPTY_BYTES } from '../../../foundation/base/text.ts';
@@ -28,7 +28,7 @@ export class Output {
   bytes = 0;
   /** The write offset in the slab returned by `reserve`. */
   at = 0;
-  private readonly socket: Socket;
+  private readonly socket: Writable;
   private readonly memory: OutputMemory;
   private parts: Uint8Array[] = [];
   private slabs: Uint8Array[] = [];
@@ -43,7 +43,7 @@ export class Output {
   /** Small slabs that the socket may still be reading. */
   private unwritten: Uint8Array[] = [];
 
-  constructor(socket: Socket, memory: OutputMemory) {
+  constructor(socket: Writable, memory: OutputMemory) {
     this.socket = socket;
     this.memory = memory;
   }

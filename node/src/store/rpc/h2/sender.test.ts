@@ -1,5 +1,5 @@
 import { Duplex } from 'node:stream';
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
@@ -27,10 +27,8 @@ function setUp() {
   const clock = new FakeClock();
   const socket = new WrittenSocket();
   const nothing = (): void => {};
-  // Sender uses only Duplex members.
-  const wire = socket as unknown as Socket;
-  const hold = new MemoryAccount(new ProcessBudget({ minBytes: 1 << 20, clock }), wire);
-  const sender = new Sender(wire, hold, new FlushQueue(clock), nothing, nothing);
+  const hold = new MemoryAccount(new ProcessBudget({ minBytes: 1 << 20, clock }), new Socket());
+  const sender = new Sender(socket, hold, new FlushQueue(clock), nothing, nothing);
   return { clock, socket, sender };
 }
 

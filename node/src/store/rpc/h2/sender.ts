@@ -1,6 +1,6 @@
 // The sending side of a connection. All output from one event-loop iteration goes out in one write.
 // DATA respects the peer's windows and the socket's backpressure.
-import type { Socket } from 'node:net';
+import type { Writable } from 'node:stream';
 import { empty } from '../../../foundation/base/lists.ts';
 import type { IdMap } from '../../../foundation/base/id-map.ts';
 import type { Clock } from '../../../foundation/base/world.ts';
@@ -65,7 +65,7 @@ export class Sender implements DelayedFrameSender {
    */
   owesTableUpdate = false;
   sentBytes = 0;
-  private readonly socket: Socket;
+  private readonly socket: Writable;
   private readonly hold: MemoryAccount;
   private readonly queue: FlushQueue;
   private readonly closeStream: (stream: Stream) => void;
@@ -83,7 +83,7 @@ export class Sender implements DelayedFrameSender {
   private ended = false;
 
   constructor(
-    socket: Socket,
+    socket: Writable,
     hold: MemoryAccount,
     queue: FlushQueue,
     closeStream: (stream: Stream) => void,

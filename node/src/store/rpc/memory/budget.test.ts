@@ -1,5 +1,5 @@
 // The rules of the queue. test/integration/isolation checks the promises with whole calls.
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FakeClock } from '../../../foundation/base/testing/fake-clock.ts';
@@ -19,11 +19,12 @@ function setUp(headroomBytes?: () => number, measureFreeBytes = () => Infinity) 
   const budget = new ProcessBudget({ clock, minBytes: 80 * MB, headroomBytes, measureFreeBytes });
   const evicted: string[] = [];
   const open = (host: string, unsentBytes = 0): MemoryAccount => {
-    const destroy = () => evicted.push(host);
-    const socket = { destroy, bytesRead: 0, bytesWritten: 0, writableLength: 0 };
-    const account = new MemoryAccount(budget, socket as unknown as Socket, {
-      remoteAddress: `${host}:1`,
-    });
+    const socket = new Socket();
+    socket.destroy = () => {
+      evicted.push(host);
+      return socket;
+    };
+    const account = new MemoryAccount(budget, socket, { remoteAddress: `${host}:1` });
     account.addResponse(unsentBytes);
     return account;
   };

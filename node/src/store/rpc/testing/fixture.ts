@@ -4,6 +4,11 @@ import type { Clock } from '../../../foundation/base/world.ts';
 import { type LogFields, type Logger } from '../../../foundation/base/logger.ts';
 import { PutRequest, PutResponse } from '../../../foundation/wire/gen/rpc.ts';
 import type { Codec } from '../../../foundation/wire/codec.ts';
+import type {
+  BidiStreamHandler,
+  ServerStreamHandler,
+  UnaryHandler,
+} from '../../../foundation/base/index.ts';
 import type { MethodEntry } from '../grpc/environment.ts';
 import type { RpcServerOptions } from '../options.ts';
 import { RpcServer } from '../server.ts';
@@ -35,10 +40,10 @@ export function recordingLogger(): Logger & { readonly lines: LogLine[] } {
   return { lines, debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
 }
 
-export function method(
+export function method<Req = unknown, Res = unknown>(
   path: string,
   kind: MethodEntry['kind'],
-  handler: MethodEntry['handler'],
+  handler: UnaryHandler<Req, Res> | ServerStreamHandler<Req, Res> | BidiStreamHandler<Req, Res>,
   request: unknown = PutRequest,
   response: unknown = PutResponse,
 ): MethodEntry {

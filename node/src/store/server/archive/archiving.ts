@@ -18,7 +18,7 @@ import { installationOf } from '../../member-data/index.ts';
 import { BINNACLE_VERSION } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 import { LogRetention } from '../background/log-retention.ts';
-import { LogSource } from './log-source.ts';
+import { LogSource, type LoggingMember } from './log-source.ts';
 
 /** After the hold time has expired, the lag is still reported for this long. */
 const EXPIRED_REPORTING_MS = 24 * 3_600_000;
@@ -31,6 +31,14 @@ const IDLE_MARGIN = 1.1;
 
 type Report = Omit<ArchiveProgress, 'writtenIndex' | 'pendingSinceMs'>;
 
+interface ArchivingMember extends LoggingMember, Pick<Member, 'isLeader' | 'installation'> {
+  readonly proposer: {
+    proposeAsLeader(
+      ...proposal: Parameters<Member['proposer']['proposeAsLeader']>
+    ): Promise<unknown>;
+  };
+}
+
 export interface ArchivingStatus extends ArchiveProgress {
   readonly isExpired: boolean;
   readonly lagMs: number;
@@ -41,7 +49,7 @@ export interface ArchivingStatus extends ArchiveProgress {
 
 export class Archiving {
   readonly log: LogSource;
-  private readonly member: Member;
+  private readonly member: ArchivingMember;
   private readonly retention: LogRetention;
   /** The newest timestamp entry that was applied. */
   private last: (Timestamp & { readonly entry: Entry }) | undefined;
@@ -57,7 +65,7 @@ export class Archiving {
   private isRunning = false;
   private timer: Timer | undefined;
 
-  constructor(member: Member, { log }: Bootstrapped) {
+  constructor(member: ArchivingMember, { log }: Pick<Bootstrapped, 'log'>) {
     this.member = member;
     this.log = new LogSource(member, log);
     this.retention = new LogRetention(

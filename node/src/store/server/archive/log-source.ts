@@ -16,12 +16,14 @@ import type { Member } from '../member/member.ts';
  */
 const KEY_REQUEST_TAGS = new Set([0x22, 0x2a, 0x32]);
 
+export type LoggingMember = Pick<Member, 'config' | 'world' | 'logger' | 'state'>;
+
 export class LogSource {
-  private readonly member: Member;
+  private readonly member: LoggingMember;
   private readonly memory: Log;
   private readonly files: CommittedReader;
 
-  constructor(member: Member, memory: Log) {
+  constructor(member: LoggingMember, memory: Log) {
     this.member = member;
     this.memory = memory;
     this.files = new CommittedReader(member.world.disk, dataPaths(member.config).walDir);

@@ -14,7 +14,6 @@ import { loadSnapshot } from '../../storage/snapshot/testing/load.ts';
 import { ConfState, Message, MessageType, Snapshot } from '../../../foundation/wire/gen/raft.ts';
 import { dataPaths } from '../../server-flags/paths.ts';
 import { Snapshots, type SnapshotsDeps } from './snapshots.ts';
-import type { StateMachine } from './state-machine.ts';
 import { buildConfig } from '../../server-flags/build-config.ts';
 
 const SNAPSHOT_COUNT = 1000;
@@ -96,7 +95,7 @@ async function setUp(parts: Partial<SnapshotsDeps> = {}) {
     appliedIndex: 0,
     appliedBytes: 0,
     appliedTerm: 3,
-    storageVersion: { wantsSnapshot: false },
+    storageVersion: { wantsSnapshot: false, snapshotSaved() {} },
     membership,
     store: { stopCompaction: async () => void happened.push('stopped compaction') },
     restore: async (backend: Backend, index: number, term: number) => {
@@ -119,7 +118,7 @@ async function setUp(parts: Partial<SnapshotsDeps> = {}) {
       wal: { releaseTo: async (index: number) => void happened.push(`released ${index}`) } as Wal,
       saveRecord: async ({ index, term }) => void happened.push(`record ${index} of term ${term}`),
       files,
-      state: state as unknown as StateMachine, // only these fields are used
+      state,
       catchUp: { whileSending: async () => {} },
       whenDurable: async () => {},
       confState: () => VOTERS,

@@ -44,6 +44,14 @@ const SNAPSHOT_BYTES = threshold(128 * 1024 * 1024);
 /** Chunks are large because each one waits twice for a busy leader's event loop. */
 const CHUNK_BYTES = 1024 * 1024;
 
+interface SnapshotState extends Pick<
+  StateMachine,
+  'appliedIndex' | 'appliedTerm' | 'appliedBytes' | 'backend' | 'membership' | 'restore'
+> {
+  readonly storageVersion: Pick<StateMachine['storageVersion'], 'wantsSnapshot' | 'snapshotSaved'>;
+  readonly store: Pick<StateMachine['store'], 'stopCompaction'>;
+}
+
 export interface SnapshotsDeps {
   readonly config: ServerConfig;
   readonly paths: DataPaths;
@@ -56,7 +64,7 @@ export interface SnapshotsDeps {
   /** Writes a snapshot record to the WAL. */
   readonly saveRecord: (record: SnapshotRecord) => Promise<void>;
   readonly files: SnapshotFiles;
-  readonly state: StateMachine;
+  readonly state: SnapshotState;
   readonly catchUp: Pick<CatchUp, 'whileSending'>;
   readonly confState: () => ConfState;
   readonly databaseCopy: () => Promise<BackendSnapshot>;

@@ -25,7 +25,7 @@ import {
   TxnRequest,
 } from '../../../foundation/wire/gen/rpc.ts';
 import { encode } from '../../../foundation/wire/index.ts';
-import type { StateEvents } from './state-events.ts';
+import { IGNORED_EVENTS } from '../testing/ignored-events.ts';
 import { StateMachine } from './state-machine.ts';
 import { buildConfig } from '../../server-flags/build-config.ts';
 
@@ -71,11 +71,10 @@ test('after a snapshot from the leader, the next commit stores its configuration
   theirs.consistentIndex.write(theirs.backend.bucket('meta'));
 
   let progressedTo = 0;
-  const events: Partial<StateEvents> = {
-    membersChanged: () => {},
+  mine.state.bind({
+    ...IGNORED_EVENTS,
     progressed: () => (progressedTo = mine.state.appliedIndex),
-  };
-  mine.state.bind(events as StateEvents); // no other events occur
+  });
   await mine.state.restore(theirs.backend, 40, 3);
   expect(progressedTo).toBe(40);
 
@@ -94,11 +93,7 @@ test('after a downgrade, the storage version is lowered once a snapshot leaves n
   await disk.makeDirectory('/data');
   const { open } = setUp(disk);
   const { state, backend } = await open('/data/db', [1n], []);
-  state.bind({
-    membersChanged: () => {},
-    progressed: () => {},
-    applied: () => {},
-  } as unknown as StateEvents); // no other events occur
+  state.bind(IGNORED_EVENTS);
   const agree = (index: number, ver: string) => {
     const request = InternalRaftRequest.create({ clusterVersionSet: { ver } });
     const data = encode(InternalRaftRequest, request);
@@ -122,11 +117,7 @@ test('authentication stays enabled across a restart, and follows the leader’s 
   const { open } = setUp(disk);
   const mine = await open('/data/mine', [1n], []);
   const theirs = await open('/data/theirs', [1n], []);
-  mine.state.bind({
-    membersChanged: () => {},
-    progressed: () => {},
-    applied: () => {},
-  } as unknown as StateEvents); // no other events occur
+  mine.state.bind(IGNORED_EVENTS);
   const user = { name: 'root', password: '', hashedPassword: '', options: { noPassword: true } };
   const requests: Partial<InternalRaftRequest>[] = [
     { authUserAdd: user },
@@ -143,8 +134,7 @@ test('authentication stays enabled across a restart, and follows the leader’s 
   await mine.backend.close();
   const again = await open('/data/mine', [], []);
   expect(again.state.auth).toMatchObject({ isEnabled: true, revision: 3 });
-  // No other events occur.
-  again.state.bind({ membersChanged: () => {}, progressed: () => {} } as unknown as StateEvents);
+  again.state.bind(IGNORED_EVENTS);
   await again.state.restore(theirs.backend, 40, 3);
   expect(again.state.auth).toMatchObject({ isEnabled: false, revision: 1 });
   for (const { backend } of [again, theirs]) await backend.close();
@@ -160,11 +150,10 @@ test('large writes and deletes run in slices; readers in between, and a restart 
   const { state, backend } = await open('/data/db', [1n], []);
   const responses: unknown[] = [];
   state.bind({
-    membersChanged: () => {},
-    progressed: () => {},
+    ...IGNORED_EVENTS,
     applied: (_: bigint, { response }: Applied) => responses.push(response),
     isAwaited: () => true,
-  } as unknown as StateEvents); // no other events occur
+  });
   const entry = (index: number, request: Partial<InternalRaftRequest>) => {
     const data = encode(InternalRaftRequest, InternalRaftRequest.create(request));
     return Entry.create({ index, term: 1, data });
@@ -219,8 +208,7 @@ test.for([
   await disk.makeDirectory('/data');
   const clock = new FakeClock();
   const { state, backend } = await setUp(disk, clock).open('/data/db', [1n], learners);
-  const events: Partial<StateEvents> = { progressed() {}, applied() {}, isAwaited: () => false };
-  state.bind(events as StateEvents); // no other events occur
+  state.bind(IGNORED_EVENTS);
   state.pace = { largeKeys: 1, sliceMs: 0 };
   const put = PutRequest.create({ key: bytesOf('k') });
   const txn = TxnRequest.create({ success: [RequestOp.create({ requestPut: put })] });

@@ -1,21 +1,17 @@
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
-import type { TlsFiles } from '../../tls/tls-files.ts';
 import {
   registerCertificateMetrics,
   registerOutdatedClientMetrics,
+  type PresentedCertificates,
 } from './certificate-metrics.ts';
-import type { Certificates } from '../../tls/certificates.ts';
-import type { LiveTls } from '../../tls/tls-policy.ts';
 
-const until = (notAfter: string) =>
-  // Only these fields are used.
-  ({ summary: () => ({ leaf: '', trust: [], notAfter }) }) as unknown as TlsFiles;
+const until = (notAfter: string) => ({ summary: () => ({ notAfter }) });
 
-const NONE: Certificates = { live: undefined, client: undefined, peer: undefined, close() {} };
+const NONE = { live: undefined, client: undefined, peer: undefined };
 
 /** `server 1700000000` */
-async function shown(certificates: Certificates): Promise<string[]> {
+async function shown(certificates: PresentedCertificates): Promise<string[]> {
   const registry = new Registry();
   registerCertificateMetrics(registry, certificates);
   const lines = (await registry.metrics()).matchAll(/certificate="(\w+)"} (\d+)/g);
@@ -26,11 +22,11 @@ test('certificates from flags and from --tls-dir are exported while they exist',
   expect(await shown(NONE)).toEqual([]);
   const client = until('2023-11-14T22:13:20.000Z');
   expect(await shown({ ...NONE, client })).toEqual(['server 1700000000']);
-  const side = (current: TlsFiles | undefined) => ({ current });
+  const side = (current: PresentedCertificates['peer']) => ({ current });
   const peer = until('2023-11-14T22:13:21.000Z');
-  const live = { server: side(client), peer: side(peer) } as LiveTls; // as above
+  const live = { server: side(client), peer: side(peer) };
   expect(await shown({ ...NONE, live })).toEqual(['server 1700000000', 'peer 1700000001']);
-  const empty = { server: side(undefined), peer: side(undefined) } as LiveTls; // as above
+  const empty = { server: side(undefined), peer: side(undefined) };
   expect(await shown({ ...NONE, live: empty })).toEqual([]);
 });
 

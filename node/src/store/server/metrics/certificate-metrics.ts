@@ -1,11 +1,22 @@
 // Exports the expiry time of the certificates in use, for alerting on missed renewals.
 import type { Registry } from 'prom-client';
-import type { Certificates } from '../../tls/index.ts';
+import type { TlsSummary } from '../../tls/index.ts';
 import { registerGaugeVec } from '../../telemetry/index.ts';
 import type { OutdatedClient } from '../../../foundation/wire/client-certificates.ts';
 
+type Files = { summary(): Pick<TlsSummary, 'notAfter'> } | undefined;
+
+export interface PresentedCertificates {
+  readonly live: Readonly<Record<'server' | 'peer', { readonly current: Files }>> | undefined;
+  readonly client: Files;
+  readonly peer: Files;
+}
+
 /** Reads the certificates on every scrape. The metric is absent without TLS. */
-export function registerCertificateMetrics(registry: Registry, certificates: Certificates): void {
+export function registerCertificateMetrics(
+  registry: Registry,
+  certificates: PresentedCertificates,
+): void {
   registerGaugeVec(
     registry,
     'binnacle_certificate_expiry_timestamp_seconds',

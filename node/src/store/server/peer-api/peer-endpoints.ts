@@ -41,7 +41,27 @@ import { PEER_ROUTES } from '../../../foundation/wire/peer-routes.ts';
 
 const SHORT_LIST_BYTES = 256 * 1024;
 
-export function peerEndpoints(member: Member, serverVersion: string = ETCD_VERSION): Endpoint[] {
+export interface ServingMember extends Pick<
+  Member,
+  'linearizableRead' | 'promoteHere' | 'reportOn' | 'admitResult' | 'leases'
+> {
+  readonly config: Pick<Member['config'], 'keepClusterVersion'>;
+  readonly membership: Pick<
+    Member['membership'],
+    'clusterId' | 'clusterVersion' | 'downgrade' | 'list'
+  >;
+  readonly store: Pick<Member['store'], 'hashKv'>;
+  readonly timekeeper: Pick<Member['timekeeper'], 'renew' | 'renewForPeer' | 'timeLeft'>;
+  readonly history: Pick<Member['history'], 'landmarks'>;
+  readonly stoppedPeers: Pick<Member['stoppedPeers'], 'add' | 'started'>;
+  readonly staleDiskCheck: Pick<Member['staleDiskCheck'], 'onPeerStarted'>;
+  stored(): { readonly storageVersion: string };
+}
+
+export function peerEndpoints(
+  member: ServingMember,
+  serverVersion: string = ETCD_VERSION,
+): Endpoint[] {
   const routes = PEER_ROUTES;
   const longLists = new Set<EndpointRequest>();
   return withFailure(failure, [
@@ -93,14 +113,14 @@ const STATUS_OF: Readonly<Record<string, number>> = {
   RequestTooLarge: 413,
 };
 
-async function promote(member: Member, path: string): Promise<EndpointResponse> {
+async function promote(member: ServingMember, path: string): Promise<EndpointResponse> {
   const text = path.slice(PEER_ROUTES.promote.path.length);
   if (!/^\d{1,20}$/.test(text)) return plain(404, `member ${text} not found in cluster\n`);
   await member.promoteHere(BigInt(text));
   return json(jsonFromMembers(member.membership.list()));
 }
 
-function peerReport(member: Member, path: string): EndpointResponse {
+function peerReport(member: ServingMember, path: string): EndpointResponse {
   const about = parseId(path.slice(PEER_ROUTES.peerReport.path.length));
   if (about === undefined) return plain(400, `${path} does not end in a valid member ID\n`);
   member.stoppedPeers.started(about);
@@ -113,7 +133,10 @@ function peerReport(member: Member, path: string): EndpointResponse {
   );
 }
 
-async function peerStopped(member: Member, request: EndpointRequest): Promise<EndpointResponse> {
+async function peerStopped(
+  member: ServingMember,
+  request: EndpointRequest,
+): Promise<EndpointResponse> {
   if (request.header('x-etcd-cluster-id') !== formatId(member.membership.clusterId))
     return plain(412, 'cluster ID mismatch\n');
   const stopped = stoppedPeerIn(textFromUtf8(await request.body()) ?? '');
@@ -123,7 +146,7 @@ async function peerStopped(member: Member, request: EndpointRequest): Promise<En
   return plain(200, '');
 }
 
-async function hashKv(member: Member, request: EndpointRequest): Promise<EndpointResponse> {
+async function hashKv(member: ServingMember, request: EndpointRequest): Promise<EndpointResponse> {
   const sender = request.header('x-etcd-cluster-id');
   if ((sender ?? '') !== '' && sender !== formatId(member.membership.clusterId)) {
     return plain(412, 'cluster ID mismatch\n');
@@ -159,14 +182,17 @@ function revisionIn(body: string): number | undefined {
   return typeof revision === 'number' && Number.isSafeInteger(revision) ? revision : undefined;
 }
 
-async function renew(member: Member, request: EndpointRequest): Promise<EndpointResponse> {
+async function renew(member: ServingMember, request: EndpointRequest): Promise<EndpointResponse> {
   const { id } = decode(LeaseKeepAliveRequest, await request.body());
   const [renewal] = await member.timekeeper.renewForPeer([id]);
   const ttl = typeof renewal === 'number' ? renewal : await member.timekeeper.renew(id);
   return protobuf(encode(LeaseKeepAliveResponse, LeaseKeepAliveResponse.create({ id, ttl })));
 }
 
-async function renewAll(member: Member, request: EndpointRequest): Promise<EndpointResponse> {
+async function renewAll(
+  member: ServingMember,
+  request: EndpointRequest,
+): Promise<EndpointResponse> {
   const ids = idsFromBytes(await request.body());
   const ttls = (await member.timekeeper.renewForPeer(ids)).map((renewal) => {
     if (renewal === 'missing') return LEASE_NOT_FOUND;
@@ -180,7 +206,7 @@ async function renewAll(member: Member, request: EndpointRequest): Promise<Endpo
  * long list at a time, and retry after a rejection.
  */
 async function timeToLive(
-  member: Member,
+  member: ServingMember,
   request: EndpointRequest,
   longLists: Set<EndpointRequest>,
 ): Promise<EndpointResponse> {

@@ -18,7 +18,6 @@ import {
   LeaseKeepAliveResponse,
   LeaseTimeToLiveRequest,
 } from '../../../foundation/wire/gen/rpc.ts';
-import type { Member } from '../member/member.ts';
 import { httpRoutes } from '../../peer/index.ts';
 import { PEER_ROUTES } from '../../../foundation/wire/peer-routes.ts';
 import {
@@ -85,6 +84,10 @@ beforeEach(async () => {
     timekeeper: fake.timekeeper,
     leases: fake.leaseTable,
     admitResult: () => {},
+    history: { landmarks: () => [] },
+    stoppedPeers: { add() {}, started() {} },
+    staleDiskCheck: { onPeerStarted() {} },
+    reportOn: () => expect.unreachable('no test requests a report'),
     linearizableRead: orFail,
     stored: () => ({ storageVersion: '' }),
     promoteHere: async (id: bigint) => {
@@ -92,7 +95,7 @@ beforeEach(async () => {
       promoted.push(id);
     },
   };
-  const endpoints = peerEndpoints(member as unknown as Member); // they use only these fields
+  const endpoints = peerEndpoints(member);
   routes = httpRoutes(endpoints, membership.clusterId);
 });
 

@@ -14,7 +14,10 @@ import { numbered, openBackend } from './testing/backend-world.ts';
 const PAGE_BYTES = 1024;
 
 /** A file in which every byte is its page number. Records all reads. */
-function numberedFile(pages: number): { file: DiskFile; reads: [number, number][] } {
+function numberedFile(pages: number): {
+  file: Pick<DiskFile, 'readAt'>;
+  reads: [number, number][];
+} {
   const reads: [number, number][] = [];
   const readAt = (target: Uint8Array, position: number): number => {
     const length = Math.max(0, Math.min(target.length, pages * PAGE_BYTES - position));
@@ -22,8 +25,7 @@ function numberedFile(pages: number): { file: DiskFile; reads: [number, number][
     for (let i = 0; i < length; i++) target[i] = Math.floor((position + i) / PAGE_BYTES);
     return length;
   };
-  // The only method that the reader calls.
-  return { file: { readAt } as unknown as DiskFile, reads };
+  return { file: { readAt }, reads };
 }
 
 test('read-ahead grows during sequential access and resets on a seek', () => {

@@ -15,7 +15,7 @@ const MIN_USE = 0.7;
 const CALL_BYTES = 8 * 1024;
 
 export class ReadAhead {
-  private readonly file: DiskFile;
+  private readonly file: Pick<DiskFile, 'readAt'>;
   private readonly pageBytes: number;
   private buffer: Uint8Array = EMPTY_BYTES;
   private start = 0;
@@ -25,7 +25,7 @@ export class ReadAhead {
   private usedBytes = 0;
   private usedEnd = 0;
 
-  constructor(file: DiskFile, pageBytes: number) {
+  constructor(file: Pick<DiskFile, 'readAt'>, pageBytes: number) {
     this.file = file;
     this.pageBytes = pageBytes;
   }

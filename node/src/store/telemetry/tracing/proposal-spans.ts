@@ -42,7 +42,9 @@ class Proposal {
 }
 
 /** Wraps `member` so that the proposals of traced calls are recorded. */
-export function withProposalSpans<Member extends MemberApi>(member: Member): Member {
+export function withProposalSpans<Member extends Pick<MemberApi, 'submit' | 'propose'>>(
+  member: Member,
+): Member {
   const submit: MemberApi['submit'] = (request, outcome, caller) => {
     const parent = currentSpan.getStore();
     if (parent === undefined) return member.submit(request, outcome, caller);

@@ -373,7 +373,7 @@ const VALUES: [keys: string, effect: Values, result: string | symbol][] = [
 
 async function outcome(...changes: Values[]) {
   const found = installation(...changes);
-  const kubectl = { get: async () => undefined } as never; // no Secret exists
+  const kubectl = { get: async () => undefined }; // no Secret exists
   const tls = await convertTls({ kubectl, clientSecret: '', peerSecret: '' }, found, false);
   const { values, findings } = convert(found, tls);
   return {
