@@ -37,12 +37,12 @@ export const hasOwnCa = ({ tls }: KitFile): boolean => tls.certManager?.issuerNa
 
 /** Returns an action if cert-manager must issue something first. */
 export function certManagerOffer(input: PlanInput): Offer | Action {
-  const { kit, observed, now, probe } = input;
+  const { kit, observed, now } = input;
   const obstacle = (hasOwnCa(kit) ? planOwnCa(input) : planRenewedCa(input)) ?? planSources(input);
   if (obstacle !== undefined) return obstacle;
   const cas = nextCas(kit, observed, now);
   // The operator may have given the issuer another CA since it signed with the retired one.
-  if (probe !== undefined && cas.some((ca) => isRetired(observed.trust, ca))) {
+  if (cas.some((ca) => isRetired(observed.trust, ca))) {
     const step = planProbe(input);
     if (step !== undefined) return step;
   }
