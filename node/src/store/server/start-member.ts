@@ -5,7 +5,6 @@ import { httpRequester } from '../peer/index.ts';
 import { Wal } from '../storage/index.ts';
 import type { HttpHandler } from '../rpc/index.ts';
 import { realWorld, notifyServiceManager } from '../../foundation/platform/index.ts';
-import { keepCompiledCode } from './compiled-code.ts';
 import { archiveService } from './archive/service.ts';
 import { stepDownAsSuperseded } from './archive/step-down.ts';
 import { Usage } from '../accounting/index.ts';
@@ -79,7 +78,6 @@ export async function startMember(
   extras: StartExtras = {},
 ): Promise<RunningMember> {
   logStart(config, logger);
-  keepCompiledCode();
   await prepareProfiles(config, logger);
   // A start that fails closes nothing, because its process exits.
   const opened = new AsyncDisposableStack();
