@@ -78,7 +78,7 @@ async function interrupt({ site }: Steps, { writes }: Change, delayMs: number): 
   await site.restart('SIGKILL');
   await sent;
   using after = site.connect();
-  for (const { fallback } of writes) await after.unary(fallback);
+  for (const call of writes.flatMap(({ fallbacks }) => fallbacks)) await after.unary(call);
 }
 
 async function recover({ site }: Steps, kind: Kind): Promise<void> {

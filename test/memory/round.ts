@@ -106,7 +106,7 @@ export class Round implements Disposable {
     await inParallel(writes, this.#random.pick([1, 8]), (write) =>
       this.#run(`${client.transport} ${write.name}`, client, 'fast', async () => {
         const outcome = await this.#send(client, write);
-        if (outcome === 'rejected') await client.unary(write.fallback);
+        if (outcome === 'rejected') for (const call of write.fallbacks) await client.unary(call);
         return outcome;
       }),
     );

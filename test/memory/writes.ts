@@ -13,8 +13,8 @@ const TXN_KEYS = 120;
 const FORMS = ['DeleteRange', 'Txn', 'nested Txn'] as const;
 
 export interface Write extends Request {
-  /** Has the same effect unless the write was applied, and returns no keys. */
-  readonly fallback: Call;
+  /** They have the same effect unless the write was applied, and need little memory. */
+  readonly fallbacks: readonly Call[];
 }
 
 export interface Change {
@@ -90,7 +90,7 @@ function deletion(entries: readonly Entry[], prevKv: boolean, form: string): Wri
       form === 'DeleteRange'
         ? callOf(KVService.deleteRange, request)
         : callOf(KVService.txn, { success: form === 'Txn' ? success : [nested(success)] }),
-    fallback: callOf(KVService.deleteRange, range),
+    fallbacks: [callOf(KVService.deleteRange, range)],
     expected: prevKv ? tallyOf(entries) : NOTHING,
     weightBytes: weightOf(entries),
   };
@@ -105,15 +105,21 @@ function overwriting(entries: readonly Entry[], prevKv: boolean, ignoreValue: bo
   const { key } = entries[0]!;
   const options = { prevKv, ignoreValue };
   const success = entries.map((entry) => putOp({ key: entry.key, ...options }));
-  const isUnchanged = rpc.Compare.create({ key, target: rpc.CompareTarget.VERSION, version: 1 });
-  const again = entries.map((entry) => putOp({ key: entry.key, ignoreValue }));
+  const again = (run: readonly Entry[]): Call => {
+    const isUnchanged = { key: run[0]!.key, target: rpc.CompareTarget.VERSION, version: 1 };
+    return callOf(KVService.txn, {
+      compare: [rpc.Compare.create(isUnchanged)],
+      success: run.map((entry) => putOp({ key: entry.key, ignoreValue })),
+    });
+  };
   return {
     name: `Put of ${entries.length} keys ${JSON.stringify(options)}`,
     call:
       entries.length === 1
         ? callOf(KVService.put, { key, ...options })
         : callOf(KVService.txn, { success }),
-    fallback: callOf(KVService.txn, { compare: [isUnchanged], success: again }),
+    // A put that keeps its value reads it, even without prev_kv.
+    fallbacks: runsOf(entries, TXN_KEYS, ignoreValue ? LARGE_BYTES : Infinity).map(again),
     expected: prevKv ? tallyOf(entries) : NOTHING,
     weightBytes: weightOf(entries),
   };
