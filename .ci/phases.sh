@@ -233,6 +233,7 @@ phase_bench() {
   step npm run --silent test:elections || status=1
   step npm run --silent bench:pressure || status=1
   step npm run --silent bench:open -- --scale 0.1 || status=1
+  step npm run --silent bench:cold -- --rounds 1 || status=1
   step npm run --silent bench:standby -- --small || status=1
   step test/large/run.sh 1 1 || status=1
   # Each kind of data, at both limits.

@@ -48,6 +48,7 @@ export const ENTRIES = new Map([
   ['test/bench/micro/run.ts', 'npm run bench:micro'],
   ['test/bench/pressure/run.ts', 'npm run bench:pressure'],
   ['test/bench/large/open.ts', 'npm run bench:open'],
+  ['test/bench/cold/run.ts', 'npm run bench:cold'],
   ['test/bench/search/run.ts', 'npm run bench:search'],
   ['test/bench/standby/run.ts', 'npm run bench:standby'],
   ['test/bench/steps/run.ts', 'npm run bench:steps'],
