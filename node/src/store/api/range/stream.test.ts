@@ -1,6 +1,6 @@
 // A stream's chunks are in pooled memory, which must be returned however the stream ends.
 import { expect, test, vi } from 'vitest';
-import { MemoryPool, utf8FromText } from '../../../foundation/base/index.ts';
+import { MemoryPool, SLICE_MS, utf8FromText } from '../../../foundation/base/index.ts';
 import {
   CompactionRequest,
   RangeRequest,
@@ -64,4 +64,17 @@ test('a stream whose revision is compacted returns its memory', async () => {
   for (let i = 0; i < 100; i++) await fake.clock.advance(10);
   expect(await finish()).toMatch(/compacted/);
   expect(takenPieces()).toBe(0);
+});
+
+test('a stream whose client keeps up lets other requests run between slices', async () => {
+  const fake = await FakeMember.start();
+  for (let i = 0; i < KEYS; i++) await fake.put(`k${100 + i}`, valueOf(i));
+  let nowMs = 0;
+  vi.spyOn(fake.clock, 'monotonicMs').mockImplementation(() => (nowMs += SLICE_MS));
+  const yielded = vi.spyOn(fake.clock, 'yieldNow').mockResolvedValue();
+  const request = RangeRequest.create({ key: utf8FromText('k'), rangeEnd: utf8FromText('l') });
+  const responses = new FakeResponses(RangeStreamResponse, Infinity);
+  const pool = new MemoryPool(fake.clock, PIECE_BYTES);
+  await streamRange(fake.api, pool, request, new FakeCall(), responses);
+  expect(yielded.mock.calls.length).toBeGreaterThan(5);
 });

@@ -2,6 +2,7 @@
 // all of it. Keys are read in pages, and their stored bytes are copied into chunks as in read.ts.
 import { executeRange, sizeOfRange } from '../../apply/index.ts';
 import {
+  SLICE_MS,
   keyAfter,
   type CallContext,
   type MemoryPool,
@@ -66,9 +67,14 @@ export async function streamRange(
   const chunks = new Chunks(responses, pool, Math.min(member.maxRequestBytes, MAX_CHUNK_BYTES));
   const pages = readPages(store, request.revision > 0 ? request : { ...request, revision }, chunks);
   try {
+    const { clock } = member.world;
+    let sliceEndMs = clock.monotonicMs() + SLICE_MS;
     let step = pages.next();
     for (; step.done !== true; step = pages.next()) {
-      if (chunks.isBlocked) await chunks.drained();
+      if (chunks.isBlocked || clock.monotonicMs() >= sliceEndMs) {
+        await (chunks.isBlocked ? chunks.drained() : clock.yieldNow());
+        sliceEndMs = clock.monotonicMs() + SLICE_MS;
+      }
       if (call.canceled) return;
     }
     const count = step.value;
