@@ -1,6 +1,7 @@
 // Bundles the public libraries as CommonJS, which works with every Node.js version and compiler
 // setting and gives `import` and `require` the same classes.
 import { mkdirSync, writeFileSync } from 'node:fs';
+import type { SourceMapPayload } from 'node:module';
 import { join, relative } from 'node:path';
 import { build, type OutputFile, type Plugin } from 'esbuild';
 import { packagesIn } from '../bundle.ts';
@@ -66,8 +67,19 @@ export async function bundleLibrary(): Promise<Library> {
   });
   const client = metafile.outputs[relative(PROJECT, join(LIBRARY, 'client.js'))]!;
   return {
-    files: outputFiles,
+    files: outputFiles.map(withOwnSourcesOnly),
     packages: packagesIn(Object.values(metafile.outputs)),
     clientPackages: packagesIn([client]),
   };
+}
+
+/** The text of the dependencies would add 3 MB. Stack traces still name their files and lines. */
+function withOwnSourcesOnly(file: OutputFile): OutputFile {
+  if (!file.path.endsWith('.map')) return file;
+  const map = JSON.parse(file.text) as SourceMapPayload;
+  const sourcesContent = map.sources.map((source, at) =>
+    source?.includes('node_modules/') ? null : map.sourcesContent[at],
+  );
+  const text = JSON.stringify({ ...map, sourcesContent });
+  return { ...file, text, contents: Buffer.from(text) };
 }
