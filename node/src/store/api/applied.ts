@@ -40,13 +40,13 @@ export function proposeAndRelease<Res extends WithHeader, Sent = Res>(
   member: MemberApi,
   request: Partial<InternalRaftRequest>,
   call: CallContext,
-  finish: (clock: Clock, response: Res) => HandlerResult<Res | Sent> = unchanged,
+  finish: (response: Res, clock: Clock) => HandlerResult<Res | Sent> = unchanged,
 ): Promise<Res | Sent> {
   const outcome = submit(member, request, new ReleasingOutcome(member, call));
-  return outcome.then((applied) => finish(member.world.clock, responseOf(member, applied)));
+  return outcome.then((applied) => finish(responseOf(member, applied), member.world.clock));
 }
 
-const unchanged = <Res>(_: Clock, response: Res): Res => response;
+const unchanged = <Res>(response: Res): Res => response;
 
 /** Returns the raw apply result. */
 export function proposeFor(

@@ -55,7 +55,7 @@ test.each([
   expect(response.encodedPrevKvs !== undefined).toBe(isEncoded);
   expect(applier.store.totals.ranges).toBe(ranges + 1);
   const expected = { header: response.header, deleted: prevKvs.length, prevKvs };
-  const sent = await encodeLargeDeletion(new FakeClock(), response);
+  const sent = encodeLargeDeletion(response);
   expect(textOf(DeleteRangeResponse, sent)).toBe(textOf(DeleteRangeResponse, expected));
 });
 
@@ -70,7 +70,7 @@ test("a nested deletion returns the transaction's own put", async () => {
   });
   const success = [RequestOp.create({ requestPut }), RequestOp.create({ requestTxn })];
   const response = applier.apply({ txn: TxnRequest.create({ success }) }).response as TxnResponse;
-  const sent = await encodeLargeTxn(new FakeClock(), response);
+  const sent = await encodeLargeTxn(response, new FakeClock());
 
   const nested = response.responses[1]!.responseTxn!;
   const responseDeleteRange = { ...nested.responses[0]!.responseDeleteRange!, prevKvs };

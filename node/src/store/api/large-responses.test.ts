@@ -38,17 +38,17 @@ test('a large transaction response is encoded in parts that decode to the same m
     ],
   });
   const clock = new FakeClock();
-  const encoded = (await encodeLargeTxn(clock, response)) as EncodedMessage;
+  const encoded = (await encodeLargeTxn(response, clock)) as EncodedMessage;
   expect(encoded.parts.length).toBeGreaterThan(5700 / 500);
   const bytes = concatBytes(encoded.parts);
   expect(bytes).toHaveLength(encoded.sizeBytes);
   expect(decode(TxnResponse, bytes)).toEqual(decode(TxnResponse, encode(TxnResponse, response)));
-  expect(encodeLargeTxn(clock, nested)).toBe(nested);
+  expect(encodeLargeTxn(nested, clock)).toBe(nested);
 
   const long = { ...deletion, prevKvs: keys(5000) };
-  const { parts } = (await encodeLargeDeletion(clock, long)) as EncodedMessage;
+  const { parts } = encodeLargeDeletion(long) as EncodedMessage;
   expect(decode(DeleteRangeResponse, concatBytes(parts))).toEqual(
     decode(DeleteRangeResponse, encode(DeleteRangeResponse, long)),
   );
-  expect(encodeLargeDeletion(clock, deletion)).toBe(deletion);
+  expect(encodeLargeDeletion(deletion)).toBe(deletion);
 });

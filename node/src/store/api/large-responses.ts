@@ -19,18 +19,15 @@ import { operationPrefix } from './range/read-txn.ts';
 
 /** Returns a small response unchanged. */
 export function encodeLargeTxn(
-  clock: Clock,
   response: TxnResponse,
+  clock: Clock,
 ): HandlerResult<TxnResponse | EncodedMessage> {
   if (keysOfTxn(response) < LARGE_KEYS) return response;
   return runInSlices(partsOfTxn(response), clock, SLICE_MS).then(encodedMessage);
 }
 
 /** Returns a small response unchanged. */
-export function encodeLargeDeletion(
-  _clock: Clock,
-  response: Deletion,
-): HandlerResult<DeleteRangeResponse | EncodedMessage> {
+export function encodeLargeDeletion(response: Deletion): DeleteRangeResponse | EncodedMessage {
   if (keysOfDeletion(response) < LARGE_KEYS) return response;
   return encodedMessage(partsOfDeletion(response));
 }

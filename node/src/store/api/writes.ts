@@ -38,7 +38,7 @@ export class Writes {
   propose<Res extends WithHeader, Sent = Res>(
     write: Write,
     call: CallContext,
-    finish?: (clock: Clock, response: Res) => HandlerResult<Res | Sent>,
+    finish?: (response: Res, clock: Clock) => HandlerResult<Res | Sent>,
   ): Promise<Res | Sent> {
     const size = sizeOfWrite(this.member.store, write);
     const bytes = bytesOf(size);
